@@ -16,7 +16,7 @@ import { defineSystem } from './define-system.ts'
 import { connectLock } from './testing/locks.ts'
 import { connectPrimaryBackup, connectQuorum } from './testing/replica-sets.ts'
 import { loadStarter } from './testing/starters.ts'
-import { connectStore, createLockingStore, createOptimisticStore, type TestTransaction } from './testing/stores.ts'
+import { connectStore, createAbortingStore, createLockingStore, createOptimisticStore, type TestTransaction } from './testing/stores.ts'
 
 const myChubby = await loadStarter('chubby')
 const myDynamo = await loadStarter('dynamo')
@@ -273,11 +273,31 @@ describe('a handwritten trace', () => {
 
   it('is prevented at the step that the system refuses', async () => {
     const { anomalies } = await define(store).check({ trace, only: 'write-skew', schedules: 2 })
-    const reason = 'serializable holds; T2: commit: error Error: conflict; a search of 2 schedules found no violation'
+    const reason =
+      "the claim of strict-serializable holds, and so does the trace's property, serializable; T2: commit: error Error: conflict; a search of 2 schedules found no violation of serializable"
     expect(anomalies).toMatchObject([{ verdict: 'prevented', reason, schedules: 3, run: { reason } }])
     expect(anomalies[0]?.run).not.toHaveProperty('foundBy')
     const { at, steps = [] } = anomalies[0]?.run ?? {}
     expect(steps[at ?? -1]?.planned).toMatchObject({ text: 'T2: commit', of: 8 })
+  })
+
+  it.each([
+    ['serializable', /write-skew$/],
+    ['strict-serializable', /; serializable is the trace's property, which the claim of strict-serializable implies$/],
+    ['read-committed', /; serializable is the trace's property, which the system does not claim$/],
+  ])('says how its violated property relates to a claim of %s', async (guarantee, reason) => {
+    expect((await define(skewed).check({ trace, guarantee })).anomalies[0]?.reason).toMatch(reason)
+  })
+
+  it('names the steps that it omits after a refusal', async () => {
+    const { anomalies } = await define(connectStore(() => createLockingStore('no wait'))).check({ trace, only: [] })
+    expect(anomalies[0]?.reason).toMatch(/error Error: locked; the run omitted step \d \(T\d: commit\)$/)
+  })
+
+  it('counts the search in its duration', async () => {
+    const measure = async (schedules: number): Promise<number> =>
+      (await define(store).check({ trace, only: 'random-schedules', schedules })).anomalies[0]?.run?.seconds ?? 0
+    expect(await measure(50)).toBeGreaterThan(2 * (await measure(1)))
   })
 
   it('is read from a file', async () => {
@@ -414,6 +434,38 @@ describe('a counterexample', () => {
     expect(anomalies).toMatchObject([{ verdict: 'reproduced', run: { foundBy: 'trace' } }])
     expect(text).toContain('time passes while T2 waits')
     for (const variant of ['timeout', '']) await define(lockingStore(variant)).assert({ trace, schedules: 2 })
+  })
+
+  describe('whose transaction goes on after a lock timeout', () => {
+    const trace = findTrace(transactions, 'isolated', 'timeout-aborts-statement-only')
+    const aborting = (...variant: Parameters<typeof createAbortingStore>) => connectStore(() => createAbortingStore(...variant))
+    const only = 'write-after-abort'
+
+    it('is reproduced, as in the catalogue, if a later write outlasts the refused commit', async () => {
+      const system = define(aborting('autocommitted', 'refused'))
+      const { anomalies, warnings } = await system.check({ trace })
+      expect([anomalies, warnings]).toMatchObject([[{ verdict: 'reproduced', run: { foundBy: 'trace' } }], []])
+      const { replay: saved = '' } = (await system.check({ only })).anomalies[0] ?? {}
+      expect((await system.check({ replay: saved })).verdict).toBe('violated')
+      await define(aborting('refused', 'refused')).assert({ replay: saved })
+    })
+
+    const isRefusal = (error: unknown): boolean => (error as Error).message === 'lock timeout'
+    it.each<readonly [string, object, string | null]>([
+      ['refuses the rest', aborting('refused', 'refused'), null],
+      ['rejects the rest with errors that are no refusals', { ...aborting('refused', 'refused'), isRefusal }, null],
+      ['takes the commit for a rollback', aborting('refused', 'ignored'), null],
+      ['rolls back only the statement', lockingStore('timeout'), 'T2: write x := 2'],
+      ['commits the later statements one by one', aborting('autocommitted', 'ignored'), 'T2: write z := 1'],
+    ])('is prevented after all its steps if the store %s', async (_, spec, kept) => {
+      const { anomalies, warnings } = await define(spec).check({ trace, only })
+      expect(anomalies).toMatchObject([
+        { verdict: 'prevented', reason: expect.stringMatching(/then gets error Error: lock timeout; a search/) },
+      ])
+      expect(anomalies[0]?.run?.steps.map(({ planned }) => planned.text)).toContain('T2: commit')
+      expect(warnings).toEqual(kept === null ? [] : [expect.stringContaining(`but kept "${kept}"`)])
+      expect(await define(spec).check({ only })).toMatchObject({ verdict: 'holds', warnings: [] })
+    })
   })
 
   it('can be reproduced, but not prevented, if one message overtakes another', async () => {

@@ -232,8 +232,11 @@ export class SystemExecution {
     return client === undefined ? this.#queues.size === 0 : !this.#queues.has(client)
   }
 
-  /** Makes and records a call, within a task. Resolves to whether it succeeded. */
-  async call(step: SystemStep, text: string, perform: () => Promise<Json>): Promise<boolean> {
+  /**
+   * Makes and records a call, within a task. Resolves to whether it succeeded.
+   * @param mayFail whether the run goes on after an error that is no refusal, which leaves the call's outcome unknown
+   */
+  async call(step: SystemStep, text: string, perform: () => Promise<Json>, mayFail = false): Promise<boolean> {
     if (this.#isOver || this.#failure !== null) return false
     const call: SystemCall = { step, text, began: this.#events++, ended: Number.POSITIVE_INFINITY, outcome: blocked }
     const entry: CallEntry = {
@@ -251,7 +254,7 @@ export class SystemExecution {
       outcome = { kind: 'ok', value: await perform() }
     } catch (error) {
       outcome = this.#crashed.has(step.client) ? blocked : classifyError(error, this.#spec)
-      if (outcome.kind === 'error' && !outcome.definite) this.#fail(`"${text}"`, error)
+      if (outcome.kind === 'error' && !outcome.definite && !mayFail) this.#fail(`"${text}"`, error)
     }
     if (this.#pause?.call === call) this.#endPause()
     if (this.#isOver || this.#crashed.has(step.client)) return false

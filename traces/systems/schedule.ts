@@ -11,6 +11,8 @@ export interface SystemStep {
   readonly client?: string
   /** The client whose wait for a lock ends in a `timeOut` step. */
   readonly waiter?: string
+  /** Whether the transaction goes on if the store refuses this statement. Otherwise the client rolls back, and omits its other steps. */
+  readonly ignoresRefusal?: boolean
   readonly node?: number
   /** Whether the node that served a recorded read was the current primary. */
   readonly isAtPrimary?: boolean
@@ -126,6 +128,16 @@ export function listInterruptions(schedule: SystemSchedule, calls: readonly Syst
 export function hasInterleavings({ steps }: SystemSchedule): boolean {
   const overlapped = steps.filter((_, index) => steps[index - 1]?.overlapsNext)
   return overlapped.length > 0 && overlapped.every(({ client }) => client !== undefined)
+}
+
+/** The operations that make no call if the network is already in the state that they ask for. */
+const networkOperations = ['cut', 'settle']
+
+/** Lists the steps of a trace that a run has not taken, for example because the system had refused their client. */
+export function listOmittedSteps({ steps }: SystemSchedule, calls: readonly SystemCall[]): readonly SystemStep[] {
+  const isTaken = ({ of, client, operation }: SystemStep): boolean =>
+    calls.some(({ step }) => step.of === of && step.client === client && step.operation === operation)
+  return steps.filter((step) => step.of !== undefined && !networkOperations.includes(step.operation) && !isTaken(step))
 }
 
 /** Returns the values that a client has read. */

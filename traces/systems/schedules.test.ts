@@ -70,7 +70,7 @@ describe('the schedules of stores', () => {
   it('cover the anomalies of each isolation level', () => {
     expect(listNames(listStoreAnomalies())).toEqual({
       'read-uncommitted': 'dirty-write',
-      'read-committed': 'aborted-read intermediate-read circular-flow dirty-delete',
+      'read-committed': 'aborted-read intermediate-read circular-flow write-after-abort dirty-delete',
       'monotonic-atomic-view': 'own-write-missed observed-vanishes',
       'item-cut-isolation': 'fuzzy-read',
       'read-atomic': 'read-skew phantom',
@@ -84,7 +84,7 @@ describe('the schedules of stores', () => {
 
   it('consist of whole transactions with distinct values, in which x, y and z exist at the start', () => {
     const schedules = listSchedules(listStoreAnomalies())
-    expect(collectForms(schedules)).toBe(storeForms)
+    expect(collectForms(schedules)).toBe(storeForms.replace('write', 'timeOut() write'))
     expect(schedules.filter((schedule) => !hasWholeTransactions(schedule) || !hasDistinctUpdates(schedule))).toEqual([])
     expect(schedules.filter(({ steps }) => steps.at(-1)?.overlapsNext)).toEqual([])
     for (const { steps, existingKeys = [] } of schedules)

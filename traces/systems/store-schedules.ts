@@ -22,13 +22,15 @@ export const initialValue = 100
 /**
  * The known anomalies of transactional stores. Each anomaly has the weakest level that forbids it, and its textbook schedules. `r1x` is a
  * read of x by T1; the other letters are in `operations`. A transaction begins just before its first statement. x, y and z exist at the
- * start, and scans cover p and q.
+ * start, and scans cover p and q. After `w1x!`, T1 goes on even if the write is refused, and `t1` lets the wait of T1 time out.
  */
 const catalogue: readonly (readonly [name: string, violates: IsolationLevel, ...schedules: string[]])[] = [
   ['dirty-write', 'read-uncommitted', 'w1x w2x w2y w1y c1 c2', 'w1x w2x w1y c1 w2y c2', 'w1x w2x c2 a1', 'w1x w2y c1 c2'],
   ['aborted-read', 'read-committed', 'w1x r2x a1 r2x c2', 'w1x w1x w1p a1 r2x c2', 'r1y w1x w2y c2 w1y c1'],
   ['intermediate-read', 'read-committed', 'w1x r2x w1x c1 c2'],
   ['circular-flow', 'read-committed', 'w1x w2y r1y r2x c1 c2'],
+  // The refusals are a lock timeout, a deadlock, and a conflict with a committed write.
+  ['write-after-abort', 'read-committed', 'w1x w2y w2x! t2 w2z c2 a1', 'w1x w2y w1y! w2x! w1z w2p c1 c2', 'r2y w1x c1 w2x! w2z c2'],
   ['own-write-missed', 'monotonic-atomic-view', 'r1x w1x r1x w2x c2 w1x r1x c1'],
   ['observed-vanishes', 'monotonic-atomic-view', 'w1x w1y c1 w2x r3x r3y w2y c2 c3', 'w1x w1y r2z c1 r2x r2y c2'],
   ['fuzzy-read', 'item-cut-isolation', 'r1x w2x c2 r1x c1', 'w2x r1x c2 r1x c1', 'r1x w2x c2 w3x c3 r1x c1'],
@@ -74,6 +76,8 @@ export function listStoreAnomalies(): readonly KnownAnomaly[] {
   return catalogue.map(([name, violates, ...texts]) => {
     const drawBelow = seeded(1)
     const textbook = texts.map(parseSchedule)
+    // Other orders would mostly avoid the refusal.
+    if (textbook.some(({ steps }) => steps.some(({ ignoresRefusal }) => ignoresRefusal))) return { name, violates, schedules: textbook }
     const random = Array.from({ length: interleavings }, (_, i) => interleave(textbook[i % textbook.length] as SystemSchedule, drawBelow))
     const schedules = [...textbook, ...textbook.map(overlapCommits), ...textbook.map(overlapAll), ...random]
     return { name, violates, schedules: uniqBy(schedules, (schedule) => JSON.stringify(schedule)) }
@@ -82,12 +86,14 @@ export function listStoreAnomalies(): readonly KnownAnomaly[] {
 
 function parseSchedule(text: string): SystemSchedule {
   const statements = text.split(' ').map((word): SystemStep => {
-    const [[letter = '', number, key] = '', result] = word.split('=')
+    const [[letter = '', number, key, mark] = '', result] = word.split('=')
+    if (letter === 't') return { operation: 'timeOut', waiter: `T${number}` }
     return {
       operation: operations[letter] as string,
       client: `T${number}`,
       ...(key !== undefined && { key }),
       ...(letter === 'w' && { value: Number(number) }),
+      ...(mark === '!' && { ignoresRefusal: true }),
       ...(result !== undefined && { predicted: Number(result) }),
     }
   })
@@ -147,11 +153,30 @@ export function planStoreTrace(replayed: Replay): KnownAnomaly {
   const ownLevel = constants['check'] === 'own-level' ? guaranteedLevels[constants['control'] as ControlName] : null
   const level = property === 'OTV' ? 'monotonic-atomic-view' : (ownLevel ?? isolationLevelOf(String(constants['check'])) ?? 'serializable')
   const schedule = model === 'transactions' ? planBundledTrace(replayed) : planStarterTrace(replayed)
-  const steps = completeTransactions(schedule.steps)
+  const steps = completeTransactions(markIgnoredTimeouts(schedule.steps))
   // If the holder of a lock commits after a timeout, it overwrites the key at which the other's write is missing.
   const rolledBack = steps.map((step) => (step.operation === 'commit' && step.of === undefined ? { ...step, operation: 'rollback' } : step))
   const variants = steps.some(({ operation }) => operation === 'timeOut') ? [steps, rolledBack] : [steps]
+  if (steps.some(({ ignoresRefusal }) => ignoresRefusal)) variants.push(writeAfterTimeouts(rolledBack))
   return { name: property, violates: meaningOf(level).base, schedules: variants.map((variant) => ({ ...schedule, steps: variant })) }
+}
+
+/** Marks the statements that time out, if the trace goes on with their transactions. */
+function markIgnoredTimeouts(steps: readonly SystemStep[]): readonly SystemStep[] {
+  return steps.map((step, i) => {
+    const goesOn = steps[i + 1]?.operation === 'timeOut' && steps.slice(i + 1).some(({ client }) => client === step.client)
+    return goesOn ? { ...step, ignoresRefusal: true } : step
+  })
+}
+
+/** Adds a write of a new key after each timeout that its client ignores. If the store has aborted the transaction, it must not persist. */
+function writeAfterTimeouts(steps: readonly SystemStep[]): readonly SystemStep[] {
+  let key = 'z'
+  while (steps.some((step) => step.key === key)) key += 'z'
+  const extended = steps.flatMap((step, i): readonly SystemStep[] =>
+    steps[i - 1]?.ignoresRefusal ? [step, { operation: 'write', client: step.waiter as string, key, value: 1 }] : [step],
+  )
+  return completeTransactions(extended)
 }
 
 function planBundledTrace(replayed: Replay): SystemSchedule {

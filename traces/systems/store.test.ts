@@ -37,6 +37,24 @@ describe('the isolation of a store', () => {
     ['a rollback is an abort, but a pending commit is not', 'read-committed', readAfter('rollback'), readAfter('commit pending')],
     ['a refused statement aborts its transaction', 'read-committed', readAfter('write y 1 refused'), readAfter('commit')],
     [
+      'a refused commit undoes the writes after an ignored refusal, but a rollback need not',
+      'read-committed',
+      'T1 write y 1 ! refused, T1 write x 1, T1 commit refused, T2 read x =1, T2 commit',
+      'T1 write y 1 ! refused, T1 write x 1, T1 rollback, T2 read x =1, T2 commit',
+    ],
+    [
+      'the writes before an ignored refusal are atomic, but need not be committed',
+      'read-atomic',
+      `T1 write x 1, T1 write y 1, T1 write p 1 ! refused, T1 commit, ${readFinally(1, 100)}`,
+      `T1 write x 1, T1 write y 1, T1 write p 1 ! refused, T1 commit, ${readFinally(100, 100)}`,
+    ],
+    [
+      'a rollback undoes the writes before an ignored refusal',
+      'read-committed',
+      readAfter('write y 1 ! refused, T1 rollback'),
+      readAfter('write y 1 ! refused, T1 commit'),
+    ],
+    [
       'only a committed write must survive',
       'read-uncommitted',
       `T1 write x 1, T1 commit, ${readFinally(100, 100)}`,

@@ -19,6 +19,15 @@ import type { SystemKind } from './system-kind.ts'
 type UntypedSpec = StoreSpec<unknown, unknown>
 type MicroOperation = readonly [f: 'r' | 'w', key: string, value: Value]
 
+/** Calls of one client that take effect together or not at all. A history has one transaction for each part. */
+interface AtomicPart {
+  readonly process: string
+  readonly calls: readonly SystemCall[]
+  readonly type: 'ok' | 'fail' | 'info'
+  /** The position at which the client's last call returned. */
+  readonly ended: number
+}
+
 /** The client that writes the initial values. */
 const setupClient = 'setup'
 /** The value that stands for the absence of a key that existed. In a history, null is a key's initial value. */
@@ -30,15 +39,20 @@ const aloneCircumstance = 'no other transaction was open'
 export function createStoreKind(spec: UntypedSpec): SystemKind {
   /** Caches `findViolation` for each level and history, because many interleavings have the same history. */
   const violations = new Map<string, string | null>()
+  let warning: string | undefined
   return {
     guarantees: isolationLevels,
     hooks: ['scan', 'delete'],
     controls: storeControls,
+    listWarnings: () => (warning === undefined ? [] : [warning]),
     implies,
     listAnomalies: listStoreAnomalies,
     createGenerator: createStoreGenerator,
     planTrace: planStoreTrace,
-    run: (schedule, execution) => runSchedule(spec, schedule, execution),
+    run: async (schedule, execution) => {
+      await runSchedule(spec, schedule, execution)
+      warning ??= describePartialCommit(execution.calls)
+    },
     observe: ({ existingKeys = [] }, { calls }) => ({
       history: buildHistory(calls, existingKeys, true),
       findViolation: (level: IsolationLevel) => {
@@ -52,6 +66,8 @@ export function createStoreKind(spec: UntypedSpec): SystemKind {
 async function runSchedule(spec: UntypedSpec, { steps, existingKeys = [] }: SystemSchedule, execution: SystemExecution): Promise<void> {
   const store = await execution.start(() => spec.start())
   const open = new Map<string, OpenTransaction>()
+  /** The clients that have ignored a refusal. Their transactions may be over, so any later call may fail in a way of its own. */
+  const refused = new Set<string>()
 
   const perform = async ({ operation, client = '', key = '', value = 0 }: SystemStep): Promise<Json> => {
     const transaction = open.get(client) as OpenTransaction
@@ -78,7 +94,9 @@ async function runSchedule(spec: UntypedSpec, { steps, existingKeys = [] }: Syst
     const { client = '', operation } = step
     execution.enqueue(client, async () => {
       if (operation !== 'begin' && !open.has(client)) return
-      if (await execution.call(step, describeStep(step), () => perform(step))) return
+      if (await execution.call(step, describeStep(step), () => perform(step), refused.has(client))) return
+      if (step.ignoresRefusal) refused.add(client)
+      if (refused.has(client) && operation !== 'commit' && operation !== 'rollback') return
       const aborted = open.get(client)
       open.delete(client)
       try {
@@ -131,10 +149,13 @@ async function runSchedule(spec: UntypedSpec, { steps, existingKeys = [] }: Syst
   )
 }
 
-/** Lets time pass until the store ends a client's wait. In virtual time, a wait that goes on shows that the store has no timeout. */
+/**
+ * Lets time pass until the store ends a client's wait. In virtual time, a wait that goes on shows that the store has no timeout. In real
+ * time only a trace waits, since the catalogue cannot assume that there is a timeout.
+ */
 async function awaitLockTimeout(step: SystemStep, execution: SystemExecution): Promise<void> {
   const isOver = (): boolean => execution.isIdle(step.waiter)
-  if (isOver()) return
+  if (isOver() || (execution.isRealTime && step.of === undefined)) return
   await execution.call(step, `time passes while ${step.waiter} waits`, async () => null)
   await execution.waitForLongTimeouts(isOver)
   if (!isOver() && execution.isRealTime)
@@ -188,20 +209,56 @@ function buildHistory(calls: readonly SystemCall[], existingKeys: readonly strin
     calls.filter(({ step }) => step.client !== undefined && step.client !== setupClient),
     ({ step }) => step.client ?? '',
   )
-  const events = [...transactions].flatMap(([process, own]): HistoryEvent<Value>[] => {
-    const last = own.at(-1) as SystemCall
-    const type = classifyEnd(last)
+  const parts = [...transactions].flatMap(([client, own]) => splitTransaction(client, own))
+  const events = parts.flatMap(({ process, calls: own, type, ended }): HistoryEvent<Value>[] => {
     const executed = own.flatMap(toMicroOperations)
     const requested = executed.map(([f, key, value]): Value => [f, key, f === 'r' ? null : value])
     return [
       { index: own[0]?.began ?? 0, process, type: 'invoke', f: 'txn', value: requested },
-      { index: last.ended, process, type, f: 'txn', value: type === 'ok' ? executed : requested },
+      { index: ended, process, type, f: 'txn', value: type === 'ok' ? executed : requested },
     ]
   })
   return events.sort((a, b) => a.index - b.index).map((event, index) => ({ ...event, index }))
 }
 
-function classifyEnd({ step, outcome }: SystemCall): 'ok' | 'fail' | 'info' {
+/**
+ * Divides a client's calls into the parts that must be atomic. That is the whole transaction, unless the client has ignored a refusal.
+ *
+ * A commit that is then refused must still have no effect. One that succeeds promises little. MySQL rolls back only the statement, and
+ * PostgreSQL the whole transaction. After a deadlock, MySQL rolls back the earlier statements and commits each later one at once, so that
+ * not even a rollback undoes it. Each of these parts therefore has an unknown outcome.
+ */
+function splitTransaction(client: string, calls: readonly SystemCall[]): readonly AtomicPart[] {
+  const last = calls.at(-1) as SystemCall
+  const whole: AtomicPart = { process: client, calls, type: classifyEnd(last), ended: last.ended }
+  const refusal = calls.findIndex(isIgnoredRefusal)
+  if (refusal < 0 || (last.step.operation === 'commit' && whole.type === 'fail')) return [whole]
+  const updates = calls.slice(refusal).filter(({ step }) => step.operation === 'write' || step.operation === 'delete')
+  return [
+    { ...whole, calls: calls.slice(0, refusal), type: last.step.operation === 'rollback' ? 'fail' : 'info' },
+    ...updates.map((call, i): AtomicPart => ({ ...whole, process: `${client}.${i + 1}`, calls: [call], type: 'info' })),
+  ]
+}
+
+function isIgnoredRefusal({ step, outcome }: SystemCall): boolean {
+  return step.ignoresRefusal === true && outcome.kind === 'error'
+}
+
+/** Returns a warning if a transaction of a trace has committed without its refused statement, which `splitTransaction` allows. */
+function describePartialCommit(calls: readonly SystemCall[]): string | undefined {
+  const finalReads = calls.filter(({ step }) => step.client === observer)
+  const isKept = ({ key, value }: SystemStep): boolean =>
+    finalReads.some(({ step, outcome }) => step.key === key && outcome.kind === 'ok' && outcome.value === value)
+  for (const refusal of calls.filter((call) => isIgnoredRefusal(call) && call.step.of !== undefined)) {
+    const own = calls.filter((call) => call.step.client === refusal.step.client && call !== refusal)
+    const kept = own.find(({ step }) => isKept(step))
+    if (kept !== undefined && own.at(-1)?.outcome.kind === 'ok')
+      return `The store refused "${refusal.text}", but kept "${kept.text}". MySQL does so too, and it is no violation, but a client that ignores the error commits half a transaction.`
+  }
+  return undefined
+}
+
+function classifyEnd({ step, outcome }: SystemCall): AtomicPart['type'] {
   if (step.operation === 'rollback' || (outcome.kind === 'error' && outcome.definite)) return 'fail'
   return step.operation === 'commit' && outcome.kind === 'ok' ? 'ok' : 'info'
 }

@@ -8,11 +8,18 @@ import { seeded } from '../../core/random.ts'
 import { removalCandidates } from '../../core/shrink.ts'
 import { joinWithAnd, plural } from '../../core/text/quantities.ts'
 import type { Replay } from '../document/replay.ts'
-import { findLastStepMismatch, type RealRun } from '../replay/replayer.ts'
+import { findLastStepMismatch, outcomeText, type RealRun } from '../replay/replayer.ts'
 import type { SystemSpec } from './contract.ts'
 import type { SystemCommand } from './execution.ts'
 import type { SavedSchedule } from './replay-string.ts'
-import { hasInterleavings, type KnownAnomaly, listInterruptions, type ScheduleGenerator, type SystemSchedule } from './schedule.ts'
+import {
+  hasInterleavings,
+  type KnownAnomaly,
+  listInterruptions,
+  listOmittedSteps,
+  type ScheduleGenerator,
+  type SystemSchedule,
+} from './schedule.ts'
 import { ScheduleRunner, type Trial } from './schedule-runner.ts'
 import type { SystemKind } from './system-kind.ts'
 import { unobservableError } from './trace-errors.ts'
@@ -169,6 +176,13 @@ export class SystemCheck {
     const { trace } = replayed
     if (trace.kind === 'path' || trace.kind === 'sometimes' || trace.loop !== undefined) throw unobservableError(trace)
     const anomaly = { ...this.kind.planTrace(replayed), name: `${trace.property} of ${trace.model}` }
+    const startedMs = clock.now()
+    const result = await this.#judgeTrace(anomaly, selection)
+    if (result.schedules > 0) Object.assign(result.run ?? {}, { seconds: (clock.now() - startedMs) / 1000 })
+    return result
+  }
+
+  async #judgeTrace(anomaly: KnownAnomaly, selection: CatalogueSelection): Promise<AnomalyResult> {
     const own = await this.#runAnomaly(anomaly, { claims: [anomaly.violates, ...this.claims], isExact: true })
     const result = own.verdict === 'reproduced' ? own : ((await this.#incidental.get(anomaly.name)?.()) ?? own)
     if (result.verdict === 'prevented') return this.#searchCatalogue(result, anomaly.violates, selection)
@@ -203,9 +217,10 @@ export class SystemCheck {
     if (failed !== undefined)
       return conclude(failed, `the trace's schedules passed, but the search failed in ${failed.name}: ${failed.reason}`)
     const omitted = gaps.length === 0 ? '' : `, but the adapter lacks a function for ${joinWithAnd(gaps.map(({ name }) => name))}`
+    const scope = this.claims.every((claim) => claim === guarantee) ? '' : ` of ${guarantee}`
     return only.length === 0
       ? passed
-      : conclude(passed, `${passed.reason}; a search of ${plural(searched, 'schedule')} found no violation${omitted}`)
+      : conclude(passed, `${passed.reason}; a search of ${plural(searched, 'schedule')} found no violation${scope}${omitted}`)
   }
 
   /**
@@ -248,6 +263,22 @@ export class SystemCheck {
     return claims.some((claim) => this.kind.implies(claim, guarantee))
   }
 
+  /** States that a guarantee holds. The schedules of a trace are also judged by the claims, which the statement then names. */
+  #describeHolding(guarantee: string, { isExact }: AnomalyPlan): string {
+    if (!isExact || this.claims.every((claim) => claim === guarantee)) return `${guarantee} holds`
+    const claims = `the claim of ${joinWithAnd(this.claims)} holds`
+    return this.claims.includes(guarantee) ? claims : `${claims}, and so does the trace's property, ${guarantee}`
+  }
+
+  /** Describes the violation in a run. If that is of a trace's property, it says how the property relates to the claims. */
+  #describeViolation(trial: Trial, plan: AnomalyPlan): string {
+    const { claim: violated, reason } = findViolatedClaim(trial, plan) as ClaimViolation
+    if (this.claims.includes(violated) || reason === trial.deadlock) return reason
+    const stronger = this.claims.find((claim) => this.kind.implies(claim, violated))
+    const relation = stronger === undefined ? 'the system does not claim' : `the claim of ${stronger} implies`
+    return `${reason}; ${violated} is the trace's property, which ${relation}`
+  }
+
   async #runAnomaly({ name, violates, schedules, omits }: KnownAnomaly, plan: AnomalyPlan): Promise<AnomalyResult> {
     const isForbidden = this.#forbids(plan.claims, violates)
     let count = 0
@@ -278,7 +309,7 @@ export class SystemCheck {
       else if (own !== null) allowed ??= { ...conclude('reproduced', own, trial), isForbidden: false }
       else if (omits !== undefined)
         failed ??= conclude('not-run', `the trace has ${omits}, which an adapter cannot cause; use a node driver`, trial)
-      else prevented ??= conclude('prevented', describePrevention(trial, violates), trial)
+      else prevented ??= conclude('prevented', describePrevention(trial, this.#describeHolding(violates, plan)), trial)
       return undefined
     }
     for (let schedule = queue.shift(); schedule !== undefined && count !== plan.limit; schedule = queue.shift()) {
@@ -376,8 +407,8 @@ export class SystemCheck {
    * @param keepsReason whether the shrunk run must fail in the same way, so that it still shows the anomaly of its row
    */
   async #report(name: string, found: Trial, plan: AnomalyPlan, schedules: number, keepsReason: boolean): Promise<AnomalyResult> {
+    if (plan.isExact) return this.#toResult(name, 'reproduced', this.#describeViolation(found, plan), found, schedules)
     const describe = (trial: Trial): string | undefined => findViolatedClaim(trial, plan)?.reason
-    if (plan.isExact) return this.#toResult(name, 'reproduced', describe(found) as string, found, schedules)
     const maskNames = (reason = ''): string => reason.replace(/\d+|\b[A-Z]\b/g, '')
     const fails = (trial: Trial): boolean =>
       keepsReason ? maskNames(describe(trial)) === maskNames(describe(found)) : describe(trial) !== undefined
@@ -399,7 +430,7 @@ export class SystemCheck {
   }
 
   #toViolation(name: string, trial: Trial, plan: AnomalyPlan, schedules: number): AnomalyResult {
-    const { reason } = findViolatedClaim(trial, plan) as ClaimViolation
+    const reason = this.#describeViolation(trial, plan)
     const replay = this.runner.save(name, trial.schedule, plan.guarantee)
     const result = this.#toResult(name, 'reproduced', reason, trial, schedules)
     if (plan.guarantee !== undefined && reason === trial.deadlock) Object.assign(result.run ?? {}, { otherProperty: 'progress' })
@@ -417,7 +448,8 @@ export class SystemCheck {
     return ['not-run', `step ${step.of ?? steps.indexOf(step) + 1} needs ${joinWithAnd(hooks)} in the adapter${remedy}`]
   }
 
-  #toResult(name: string, verdict: AnomalyResult['verdict'], reason: string, trial: Trial | null = null, schedules = 0): AnomalyResult {
+  #toResult(name: string, verdict: AnomalyResult['verdict'], finding: string, trial: Trial | null = null, schedules = 0): AnomalyResult {
+    const reason = trial === null || trial.failure !== null ? finding : finding + describeOmissions(trial)
     return { name, verdict, isForbidden: true, reason, schedules, run: trial && this.#toRun(name, verdict, reason, trial) }
   }
 
@@ -448,9 +480,22 @@ function findViolatedClaim({ observation, deadlock }: Trial, { claims, excused =
   return deadlock === null ? null : { claim: claims[0] as string, reason: deadlock }
 }
 
-function describePrevention({ steps, calls }: Trial, guarantee: string): string {
+/** Adds to the statement that a guarantee holds what the system has done to keep it. */
+function describePrevention({ steps, calls }: Trial, holding: string): string {
   const pending = calls.filter(({ outcome }) => outcome.kind === 'blocked').map(({ text }) => `"${text}"`)
-  const difference = findLastStepMismatch(steps.slice(0, steps.findIndex(({ isAllowed }) => !isAllowed) + 1))
-  const note = pending.length > 0 ? `${joinWithAnd(pending)} still waited at the end` : difference?.reason
-  return `${guarantee} holds${note === undefined ? '' : `; ${note}`}`
+  if (pending.length > 0) return `${holding}; ${joinWithAnd(pending)} still waited at the end`
+  const first = steps.findIndex(({ isAllowed }) => !isAllowed)
+  const call = calls[first]
+  if (call?.outcome.kind === 'error' && steps[first]?.outcome.kind === 'blocked')
+    return `${holding}; ${call.text}: waits, and then gets ${outcomeText(call.outcome)}`
+  const difference = findLastStepMismatch(steps.slice(0, first + 1))
+  return difference === null ? holding : `${holding}; ${difference.reason}`
+}
+
+/** Returns a clause that names the steps of a trace that a run has omitted, or an empty string. */
+function describeOmissions({ schedule, calls }: Trial): string {
+  const omitted = listOmittedSteps(schedule, calls).map(
+    ({ of, client, operation }) => `step ${of} (${client === undefined ? '' : `${client}: `}${operation})`,
+  )
+  return omitted.length === 0 ? '' : `; the run omitted ${joinWithAnd(omitted)}`
 }

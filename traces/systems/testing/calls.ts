@@ -12,6 +12,7 @@ import { ScheduleRunner } from '../schedule-runner.ts'
  *     1       the value
  *     @1      the node; `primary` says that it is the primary
  *     01/2    the groups of a cut; `/` alone cuts every link
+ *     !       the client ignores a refusal
  *     &       starts the next step at the same moment, and `&2` after two rounds of timers
  */
 export function parseSteps(text: string): SystemStep[] {
@@ -24,6 +25,7 @@ export function parseSteps(text: string): SystemStep[] {
 function parseField(word: string): Partial<SystemStep> {
   if (/^[a-z]$/.test(word)) return { key: word }
   if (/^\d+$/.test(word)) return { value: Number(word) }
+  if (word === '!') return { ignoresRefusal: true }
   if (word === 'primary') return { isAtPrimary: true }
   if (word.startsWith('@')) return { node: Number(word.slice(1)) }
   if (word.startsWith('&')) return { overlapsNext: true, ...(word !== '&' && { headStart: Number(word.slice(1)) }) }

@@ -92,6 +92,43 @@ export function createLaggingStore(): TestStore {
   }
 }
 
+/**
+ * A locking store whose lock timeouts roll back the whole transaction.
+ * @param laterWrites what happens to the writes that follow
+ * @param commit what happens to the commit that follows
+ */
+export function createAbortingStore(laterWrites: 'refused' | 'autocommitted', commit: 'refused' | 'ignored'): TestStore {
+  const begin = createLockingStore('timeout')
+  return async () => {
+    const transaction = await begin()
+    let isAborted = false
+    const rollback = (): void => {
+      if (!isAborted) transaction.rollback()
+      isAborted = true
+    }
+    const abort = (error: unknown): never => {
+      rollback()
+      throw error
+    }
+    return {
+      get: (key) => transaction.get(key).catch(abort),
+      put: async (key, value) => {
+        if (!isAborted) return transaction.put(key, value).catch(abort)
+        if (laterWrites === 'refused') throw new Error('aborted')
+        const single = await begin()
+        await single.put(key, value)
+        await single.commit()
+      },
+      scan: () => transaction.scan().catch(abort),
+      commit: async () => {
+        if (!isAborted) await transaction.commit()
+        else if (commit === 'refused') throw new Error('aborted')
+      },
+      rollback,
+    }
+  }
+}
+
 /** Two-phase locking with updates in place. A deadlock lasts forever, except with `timeout` and `no wait`. */
 export function createLockingStore(variant = ''): TestStore {
   const data: Data = new Map()
