@@ -274,7 +274,7 @@ describe('a handwritten trace', () => {
   it('is prevented at the step that the system refuses', async () => {
     const { anomalies } = await define(store).check({ trace, only: 'write-skew', schedules: 2 })
     const reason =
-      "the claim of strict-serializable holds, and so does the trace's property, serializable; T2: commit: error Error: conflict; a search of 2 schedules found no violation of serializable"
+      "the run satisfies the claim of strict-serializable and the trace's property, serializable; T2: commit: error Error: conflict; a search of 2 schedules found no violation of serializable"
     expect(anomalies).toMatchObject([{ verdict: 'prevented', reason, schedules: 3, run: { reason } }])
     expect(anomalies[0]?.run).not.toHaveProperty('foundBy')
     const { at, steps = [] } = anomalies[0]?.run ?? {}

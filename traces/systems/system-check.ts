@@ -266,8 +266,8 @@ export class SystemCheck {
   /** States that a guarantee holds. The schedules of a trace are also judged by the claims, which the statement then names. */
   #describeHolding(guarantee: string, { isExact }: AnomalyPlan): string {
     if (!isExact || this.claims.every((claim) => claim === guarantee)) return `${guarantee} holds`
-    const claims = `the claim of ${joinWithAnd(this.claims)} holds`
-    return this.claims.includes(guarantee) ? claims : `${claims}, and so does the trace's property, ${guarantee}`
+    const claims = `the run satisfies the claim of ${joinWithAnd(this.claims)}`
+    return this.claims.includes(guarantee) ? claims : `${claims} and the trace's property, ${guarantee}`
   }
 
   /** Describes the violation in a run. If that is of a trace's property, it says how the property relates to the claims. */
