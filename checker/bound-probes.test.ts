@@ -1,6 +1,9 @@
 import assert from 'node:assert'
 import { describe, expect, it } from 'vitest'
-import { type Bug, type CheckOptions, check, defineModel, ids, type Model, program, UserError } from './index.ts'
+import { finish } from '../core/generators.ts'
+import { probeBounds } from './bound-probes.ts'
+import { type Bug, type CheckOptions, check, defineModel, explore, ids, type Model, program, UserError } from './index.ts'
+import { prepareSearch } from './run-search.ts'
 import { withSettings } from './settings.ts'
 import { createSteppingClock } from './testing/settings.ts'
 
@@ -120,6 +123,59 @@ describe('probeBounds', () => {
 
   it('warns that it has no effect on random walks', () => {
     expect(probe({}, { strategy: 'random', walks: 1 }).warnings).toEqual([expect.stringContaining('(probeBounds) has no effect')])
+  })
+})
+
+describe('the budget of the probes', { tags: 'slow' }, () => {
+  /** Appends letters to a word, beside some actions that are never enabled. */
+  const defineWords = (disabled: number) =>
+    defineModel({
+      name: 'words',
+      about: '',
+      constants: { rounds: { default: 0, isBound: true } },
+      state: () => ({ word: '' }),
+      actions: (on, c) => ({
+        append: on.action({
+          each: ids(2),
+          when: (s) => s.word.length < 30 * c.rounds,
+          then: (s, letter) => {
+            s.word += letter
+          },
+        }),
+        wait: on.action({ over: () => ids(disabled), when: () => false, then: () => {} }),
+      }),
+      properties: (on) => ({ short: on.always((s) => s.word.length < 999) }),
+    })
+
+  /** Returns the states that the probes are allowed after a check that has generated this many. */
+  function countAllowedStates(generated: number): number {
+    const model = defineWords(0)
+    let states = 0
+    const run = probeBounds(program(model), {}, { ...check(model), distinct: generated / 10, generated }, (instance, options) => {
+      states += options.maxStates ?? 0
+      return prepareSearch(instance, { ...options, maxStates: 1 })
+    })
+    finish(run)
+    return states
+  }
+
+  it('is small beside a large search, and does not grow beyond a limit', () => {
+    expect(countAllowedStates(120e6)).toBeLessThan(120e6 / 100)
+    expect(countAllowedStates(1e12)).toBe(countAllowedStates(1e9))
+  })
+
+  it('charges walks for the guards that they evaluate', () => {
+    const countWalks = (disabled: number): number =>
+      check(defineWords(disabled), { probeBounds: true, checkPurity: false }).probeWalks?.walks ?? Number.NaN
+    expect(countWalks(2000)).toBeLessThan(countWalks(0) / 3)
+  })
+
+  it('is reported before the first probe, and never falls', () => {
+    const options = withSettings({ clock: createSteppingClock(1) }, { probeBounds: true, timeMs: Infinity })
+    const spent = [...explore(defineWords(0), options)].filter(({ isProbing }) => isProbing).map(({ budgetSpent = -1 }) => budgetSpent)
+    expect(spent[0]).toBe(0)
+    expect(spent.at(-1)).toBeGreaterThan(0)
+    expect(spent).toEqual(spent.toSorted((one, other) => one - other))
   })
 })
 

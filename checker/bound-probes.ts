@@ -7,10 +7,11 @@
  * bounds whose states multiply most slowly draw on the budget first. The cost of a walk hardly depends on the bounds, so the
  * walks raise all of them at once. After a finding, they take back each raise that it does not need.
  *
- * The budgets count evaluations, states and steps, so the findings do not depend on the machine.
+ * All searches draw on one budget. It counts evaluations, states and steps, so the findings do not depend on the machine.
  *
  * Each such search is called a probe, and a raise is a bound with its higher value.
  */
+import { memoryUsage } from 'node:process'
 import { LimitReached } from '../core/budget.ts'
 import { pick, sortBy, uniqBy } from '../core/collections.ts'
 import { isUserError } from '../core/errors.ts'
@@ -39,19 +40,20 @@ export interface PreparedSearch {
 type PrepareSearch = (instance: Program, options: CheckOptions) => PreparedSearch
 
 /**
- * The base budget, in multiples of which probes are limited. It bounds the work of evaluating the model, the states of a breadth-first
- * search, and the total length of long values.
+ * The unit in which probes are limited. It bounds the work of evaluating the model, the states of a breadth-first search, and the total
+ * length of long values. Walks get as many steps as `work` typically pays for. If their steps evaluate many guards or repeat many effects,
+ * they end sooner, at `walkWork`; see `Swarm.work`.
  */
-const baseBudget = { work: 20_000, states: 6000, length: 100_000 }
+const unit = { work: 20_000, states: 6000, length: 100_000, walkWork: 1_000_000 }
 
-/** The number of base budgets for all scopes of known bugs, and the part of what remains after which a search must have its end in sight. */
-const scopeBudget = { total: 80, pilotShare: 1 / 4 }
+/** The number of units for all probes of a check, however large it is. */
+const totalBudget = 110
 
-/**
- * The range of the number of base budgets for the walks at generous bounds, and the generated states of the check that earn one more.
- * Plausible mistakes in a Raft model need up to ten. The other designs among the scopes of the known bugs share as many again.
- */
-const generousBudget = { min: 1.5, max: 12, generated: 10_000 }
+/** The most units for a phase other than that of the scopes. Walks need up to ten to find plausible mistakes in a Raft model. */
+const phaseShareMax = 12
+
+/** The part of the available units after which the search of a scope must have its end in sight. */
+const scopePilotShare = 1 / 4
 
 /**
  * The divisor that turns a probe's budget of steps into a limit on its walks, so that a model's short paths are not repeated many times.
@@ -61,7 +63,7 @@ const stepsPerWalk = 20
 /** The number of states after which a pilot search stops. */
 const pilotStates = 120
 
-/** The smallest share of the base budget that justifies the setup of another search of a bound. */
+/** The smallest share of a unit that justifies the setup of another search of a bound. */
 const shareMin = 0.25
 
 /**
@@ -76,21 +78,17 @@ const freeLengthMax = 1000
  */
 const defaultTimeMs = 120_000
 
-/**
- * The number of states that a check must generate to earn one base budget for its probes. Generating them usually takes longer than
- * spending that budget. The exception is a model whose search is served by the cache while its walks are slow, such as two-phase commit.
- */
-const generatedPerBudget = 3_000_000
-
 /** The constant that a probe raises, or `null` for the model's boundary. */
 type Bound = BoundProbe['raised']
 type Raise = NonNullable<Bound>
 
 /** The limits of one search. */
 interface Allowance {
-  /** The size of the allowance, as a multiple of `baseBudget`. */
+  /** The size of the allowance, in units. */
   readonly share: number
   readonly maxStates: number
+  /** The units that limit the length of long values, if they differ from `share`. */
+  readonly lengthShare?: number
 }
 
 /** A violated property, or `null` for an error of the model, and the number of states that were generated before it. */
@@ -108,7 +106,7 @@ interface ProbeOutcome {
    * raised constant. A `Limit` ends all probes.
    */
   readonly end: ProbeFinding | 'complete' | 'exhausted' | 'unusable' | Limit
-  /** The number of base budgets that a breadth-first search has used. */
+  /** The number of units that the search has used. */
   readonly spent: number
   /** The sizes of the levels that the search has found completely. Empty if they would depend on timing. */
   readonly levels: readonly number[]
@@ -123,20 +121,22 @@ export function* probeBounds(
   result: CheckResult,
   prepare: PrepareSearch,
 ): Generator<Progress, ProbeResults & Pick<CheckResult, 'warnings'>, void> {
+  const prober = new Prober(instance, given, result, prepare)
+  yield prober.describeProgress(0, memoryUsage.rss())
   const options = withDerivedBounds(instance, given)
   const larger = listRaises(instance)
   const bounds: readonly Bound[] = result.outside > 0 ? [null, ...larger] : larger
-  const budget = Math.max(1, result.generated / generatedPerBudget)
-  const prober = new Prober(instance, given, result, prepare)
+  const isBundled = instance.model.spec.questions !== undefined
+  const { near, far } = divideBudget(result, isBundled)
 
   // A raised bound rarely has fewer states, so beyond a large check there are only shallow violations to look for.
-  const canFinish = result.distinct < (budget * baseBudget.states) / 2
-  if (canFinish && bounds.length > 1) yield* searchCheapestFirst(prober, bounds, budget)
-  else yield* searchEqually(prober, bounds, canFinish ? budget : budget / 2)
+  const canFinish = result.distinct < (near * unit.states) / 2
+  if (canFinish && bounds.length > 1) yield* searchCheapestFirst(prober, bounds, near)
+  else yield* searchEqually(prober, bounds, canFinish ? near : near / 2)
 
   // The boundary is known to have excluded states, so it gets as much time as all constants together.
   const walksOutside = result.outside > 0 && prober.isOpen(null)
-  const share = walksOutside && larger.length > 0 ? budget / 2 : budget
+  const share = walksOutside && larger.length > 0 ? near / 2 : near
   if (walksOutside) yield* prober.search(null, 'swarm', allowWalks({ ...instance, ignoresBoundary: true }, share))
   const usable = larger.filter((bound) => prober.canRaiseWithOthers(bound))
   // More processes make most bugs rarer, so a second attempt leaves their number alone.
@@ -148,21 +148,29 @@ export function* probeBounds(
   yield* searchScopes(prober, scopes)
   const generous = prober.hasFinding ? [] : listGenerousRaises(instance, options, usable)
   if (generous.length === 0) return prober.conclude()
-  // A bundled protocol is not edited, so it gets few walks, and only in the design of the check.
-  const isBundled = instance.model.spec.questions !== undefined
-  const { min, max, generated } = generousBudget
-  const generousShare = isBundled ? min : Math.min(max, min + result.generated / generated)
-  yield* prober.walkFar(generous, allowWalks(instance, generousShare))
+  yield* prober.walkFar(generous, allowWalks(instance, far))
   const others = scopes.filter((scope) => !isBundled && scope.changesDesign && prober.holdsIn(scope))
   const designs = uniqBy(others, ({ design, bugs }) => design ?? bugs)
-  for (const scope of designs)
-    if (!prober.hasFinding) yield* prober.walkScope(scope, generous, allowWalks(instance, generousShare, designs.length))
+  for (const scope of designs) if (!prober.hasFinding) yield* prober.walkScope(scope, generous, allowWalks(instance, far, designs.length))
   return prober.conclude()
 }
 
-/** Returns the limits of one of `count` series of walks that share some base budgets. */
+/**
+ * Returns the most units that one phase may draw. Each of the two phases next to the bounds gets `near`, and each of the two at generous
+ * bounds gets `far`. The scopes of known bugs get the rest.
+ */
+function divideBudget({ generated }: CheckResult, isBundled: boolean): { readonly near: number; readonly far: number } {
+  return {
+    // Even a search that is served by the cache takes several times as long to earn a unit as these phases take to spend it.
+    near: Math.min(phaseShareMax, Math.max(1, generated / 40_000_000)),
+    // A bundled protocol is not edited, so it gets few walks, and only in the design of the check.
+    far: Math.min(phaseShareMax, 1.5 + (isBundled ? 0 : generated / 10_000)),
+  }
+}
+
+/** Returns the limits of one of `count` series of walks that share some units. */
 function allowWalks(walked: Program, share: number, count = 1): Allowance {
-  return { share, maxStates: (share * baseBudget.work) / estimateStepCost(walked) / count }
+  return { share: share / count, maxStates: (share * unit.work) / estimateStepCost(walked) / count, lengthShare: share }
 }
 
 /** Adds the derived bounds to the options. Otherwise a raised fault budget would replace a derived fault, instead of adding to it. */
@@ -211,7 +219,7 @@ function withRaises({ constants }: Pick<CheckOptions, 'constants'>, raises: read
 /** Divides the budget evenly among breadth-first searches. */
 function* searchEqually(prober: Prober, bounds: readonly Bound[], budget: number): Generator<Progress, void, void> {
   const share = budget / bounds.length
-  for (const bound of bounds) yield* prober.search(bound, 'bfs', { share, maxStates: share * baseBudget.states })
+  for (const bound of bounds) yield* prober.search(bound, 'bfs', { share, maxStates: share * unit.states })
 }
 
 /** Runs the pilot searches and then the full ones, the cheapest first. */
@@ -228,19 +236,17 @@ function* searchCheapestFirst(prober: Prober, bounds: readonly Bound[], budget: 
     if (remaining < shareMin || prober.hasRefutedAll) break
     // The ranking is an estimate, so one bound must not take everything while others wait.
     const share = bound === ranked.at(-1) ? remaining : Math.min(remaining, budget / 2)
-    const { spent } = yield* prober.search(bound, 'bfs', { share, maxStates: share * baseBudget.states })
+    const { spent } = yield* prober.search(bound, 'bfs', { share, maxStates: share * unit.states })
     remaining -= spent
   }
 }
 
-/** Searches each scope completely, unless its first part shows that it will not finish within the budget. */
+/** Searches each scope completely, unless its first part shows that it will not finish. It leaves enough for the two later phases. */
 function* searchScopes(prober: Prober, scopes: readonly BugScope[]): Generator<Progress, void, void> {
-  let remaining = scopeBudget.total
   for (const scope of scopes) {
-    for (const part of [scopeBudget.pilotShare, 1]) {
-      const share = part * remaining
-      const { end, spent, levels } = yield* prober.searchScope(scope, { share, maxStates: share * baseBudget.states })
-      remaining = Math.max(shareMin, remaining - spent)
+    for (const part of [scopePilotShare, 1]) {
+      const share = part * Math.max(shareMin, prober.remaining - 2 * phaseShareMax)
+      const { end, levels } = yield* prober.searchScope(scope, { share, maxStates: share * unit.states })
       const found = levels.reduce((sum, size) => sum + size, 0)
       if (end !== 'exhausted' || estimateStateCount({ levels, found, share: 0, next: 0 }) === null) break
     }
@@ -264,6 +270,10 @@ class Prober {
   readonly #mayMemoize: boolean
   #walks: ProbeWalks | undefined
   #limit: Limit | null = null
+  /** The units that the finished searches have used. */
+  #spent = 0
+  /** The most units that progress has reported. Those of a running search are an estimate, which must not be taken back. */
+  #reported = 0
 
   constructor(instance: Program, given: CheckOptions, result: CheckResult, prepare: PrepareSearch) {
     const options = withDerivedBounds(instance, given)
@@ -281,6 +291,11 @@ class Prober {
       { ...pick(options, [...programOptionNames, 'memoryBytes', 'signal']), memoize },
     )
     this.#deadline = settings.clock.now() + (options.timeMs === undefined ? Math.max(defaultTimeMs, spentMs) : options.timeMs - spentMs)
+  }
+
+  /** The units that are left of the budget. */
+  get remaining(): number {
+    return totalBudget - this.#spent
   }
 
   get hasFinding(): boolean {
@@ -430,10 +445,29 @@ class Prober {
     if (timeMs <= 0) this.#limit ??= 'time'
     if (this.#limit !== null) return { end: this.#limit, spent: 0, levels: [] }
     const run = runProbe(this.#instance, { ...this.#options, ...changes, timeMs, checkPurity: false }, allowance, this.#prepare)
-    const outcome = yield* reportAs(this.#result, watchCheck(this.#instance.model, false, run))
+    const outcome = yield* this.#report(watchCheck(this.#instance.model, false, run), allowance)
     const { end } = outcome
+    this.#spent += outcome.spent
     if (typeof end === 'string' && end !== 'complete' && end !== 'exhausted' && end !== 'unusable') this.#limit = end
     return outcome
+  }
+
+  /** Replaces the progress reports of a probe with those of all probes. */
+  *#report<T>(run: Generator<Progress, T, void>, { share, maxStates }: Allowance): Generator<Progress, T, void> {
+    for (let step = run.next(); ; step = run.next()) {
+      if (step.done) return step.value
+      yield this.describeProgress(share * Math.min(1, step.value.distinct / maxStates), step.value.memoryBytes)
+    }
+  }
+
+  /**
+   * Returns the final counts of the check, with the spent part of the budget.
+   * @param running the units that the current search has used
+   */
+  describeProgress(running: number, memoryBytes: number): Progress {
+    this.#reported = Math.max(this.#reported, this.#spent + running)
+    const budgetSpent = Math.min(1, this.#reported / totalBudget)
+    return { ...pick(this.#result, ['distinct', 'generated', 'depth', 'seconds']), frontier: 0, isProbing: true, budgetSpent, memoryBytes }
   }
 
   conclude(): ProbeResults & Pick<CheckResult, 'warnings'> {
@@ -452,19 +486,6 @@ class Prober {
   }
 }
 
-/** Replaces the progress reports of a probe with the final counts of the check. */
-function* reportAs<T>(result: CheckResult, run: Generator<Progress, T, void>): Generator<Progress, T, void> {
-  for (let step = run.next(); ; step = run.next()) {
-    if (step.done) return step.value
-    yield {
-      ...pick(result, ['distinct', 'generated', 'depth', 'seconds']),
-      frontier: 0,
-      isProbing: true,
-      memoryBytes: step.value.memoryBytes,
-    }
-  }
-}
-
 function* runProbe(
   { model }: Program,
   options: CheckOptions,
@@ -472,16 +493,16 @@ function* runProbe(
   prepare: PrepareSearch,
 ): Generator<Progress, ProbeOutcome, void> {
   const isBfs = options.strategy === 'bfs'
-  const { share } = allowance
+  const { share, lengthShare = share } = allowance
   const maxStates = Math.ceil(allowance.maxStates)
   let prepared: PreparedSearch | undefined
-  let remainingLength = share * baseBudget.length
+  let remainingLength = lengthShare * unit.length
   const onIntern = (length: number): void => {
     if (length <= freeLengthMax) return
     remainingLength -= length
     if (remainingLength < 0) throw new LimitReached('memory')
   }
-  const measureWork = (): number => (prepared?.search.space.machine.memo.tiers.work ?? 0) / baseBudget.work
+  const measureWork = (): number => (prepared?.search.space.machine.memo.tiers.work ?? 0) / unit.work
   const exhausted: ProbeOutcome = { end: 'exhausted', spent: share, levels: [] }
   // The search notices this at a time that varies, so anything that it finds afterwards is discarded.
   const isOverBudget = (): boolean => remainingLength < 0 || (isBfs && measureWork() > share)
@@ -498,11 +519,16 @@ function* runProbe(
   try {
     prepared = prepare(
       program(model, options),
-      withSettings({ onIntern }, { ...options, ...(!isBfs && { walks: Math.ceil(maxStates / stepsPerWalk) }), maxStates, signal }),
+      withSettings(
+        { onIntern, swarmWorkMax: share * unit.walkWork },
+        { ...options, ...(!isBfs && { walks: Math.ceil(maxStates / stepsPerWalk) }), maxStates, signal },
+      ),
     )
     const { violations, limit, distinct, generated, levels, walks, properties } = yield* prepared.run
     if (isOverBudget()) return exhausted
-    const counts = { spent: Math.max(measureWork(), distinct / baseBudget.states), levels: levels.slice(0, -1), walks: walks ?? 0 }
+    const walkedPart = violations.length > 0 ? Math.min(1, generated / maxStates) : 1
+    const spent = isBfs ? Math.max(measureWork(), distinct / unit.states) : walkedPart * share
+    const counts = { spent, levels: levels.slice(0, -1), walks: walks ?? 0 }
     if (violations[0] !== undefined) return { end: createFinding(violations[0].property, generated), ...counts }
     if (limit !== null && limit !== 'states' && limit !== 'walks') return { end: limit, ...counts }
     // Other constants may leave a `sometimes` property without a witness.

@@ -35,7 +35,9 @@ export const workPerSecond = 1_000_000
 
 export function* swarm(search: Search, options: WalkSearchOptions): Generator<Progress, WalkExploration, void> {
   const walks = new Swarm(search, options)
-  yield* walks.run()
+  const { swarmWorkMax = Number.POSITIVE_INFINITY } = search.space.machine.settings
+  yield* walks.run(() => walks.work < swarmWorkMax)
+  if (!walks.loop.hasEnough && walks.work >= swarmWorkMax) walks.loop.limit ??= 'walks'
   return walks.simulator.close()
 }
 
