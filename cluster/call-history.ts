@@ -9,7 +9,7 @@ import type { Spec } from '../properties/spec.ts'
 import type { PlannedCall } from './engine/plan.ts'
 import type { ClusterSimulator, Incarnation } from './engine/simulator.ts'
 import { copyValue, snapshotValue } from './engine/values.ts'
-import { chooseArgument, isCallAllowed, type MadeCall } from './fit-call.ts'
+import { chooseArgument, isCallAllowed, isPlainLockCall, type MadeCall } from './fit-call.ts'
 import { RequestError } from './node-host.ts'
 import type { AnyClusterOptions, CallEvent, ClusterCall } from './options.ts'
 import { failNode } from './sandbox/sandbox.ts'
@@ -87,8 +87,10 @@ export class CallHistory {
     const call = this.#findCall(name)
     let { argument = call.value === undefined ? unique : call.value(unique) } = planned
     const key = call.key?.(unique)
-    const ignoresArgument = call.value === undefined && (name === 'read' || spec?.signatures?.[name]?.takes === noArgument)
-    if (spec !== undefined && this.#simulator.plan.fitsCalls) {
+    const { fitsCalls = false } = this.#simulator.plan
+    const isUnused = fitsCalls && spec !== undefined && call.run.length < 2 && isPlainLockCall(spec, name)
+    const ignoresArgument = call.value === undefined && (name === 'read' || spec?.signatures?.[name]?.takes === noArgument || isUnused)
+    if (spec !== undefined && fitsCalls) {
       const earlier = made.filter((other) => equal(other.key ?? null, key ?? null))
       if (call.value === undefined && planned.argument === undefined && !ignoresArgument) {
         const chosen = chooseArgument(spec, { name, node, unique }, earlier, call.run.length !== 1)
@@ -102,7 +104,10 @@ export class CallHistory {
 
   #invoke({ id }: Incarnation, { name, unique, key, input }: PreparedCall): CallRecord {
     this.#lastUnique = Math.max(this.#lastUnique, unique)
-    const shown = [key ?? null, input].flatMap((value) => (value === null ? [] : [showValue(value)]))
+    // A call that the specification lacks, such as `failover`, keeps its number in the history, where a property may read it.
+    const { run, value: createValue } = this.#findCall(name)
+    const isUnused = this.#spec !== undefined && !Object.hasOwn(this.#spec.operations, name) && createValue === undefined && run.length < 2
+    const shown = [key ?? null, isUnused ? null : input].flatMap((value) => (value === null ? [] : [showValue(value)]))
     const event = this.#createEvent({ name, unique, key, node: id }, 'invoke', input)
     const invocation = Object.assign(event, { clientProcess: this.#simulator.roles?.[id]?.host ?? id, final: false })
     this.events.push(invocation)

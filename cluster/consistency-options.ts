@@ -6,7 +6,7 @@ import type { Value } from '../core/value.ts'
 import { finalStateLevels, type LevelName, levelNames, writeOrderLevels } from '../properties/levels/names.ts'
 import { noArgument } from '../properties/signature.ts'
 import { isSpec, type Spec } from '../properties/spec.ts'
-import { resolveLockExpiry } from '../properties/specs/lock.ts'
+import { relaxExpiringLock, resolveLockExpiry } from '../properties/specs/lock.ts'
 import type { Untyped } from './disk.ts'
 
 /** The guarantee that the calls of a cluster must have. Each node is one client, also across restarts. */
@@ -63,11 +63,19 @@ const rules: OptionRules<ClusterConsistency> = {
   versions: ['per-key', 'sequential', 'real-time'],
 }
 
-/** Returns the guarantee of validated options in its long form, if they have one. */
-export function resolveConsistency({ consistency, linearizable, calls = {} }: OptionsWithConsistency): ClusterConsistency | undefined {
+/**
+ * Returns the guarantee of validated options in its long form, if they have one.
+ * @param fitsCalls see `ClusterPlan.fitsCalls`
+ */
+export function resolveConsistency(
+  { consistency, linearizable, calls = {} }: OptionsWithConsistency,
+  fitsCalls = false,
+): ClusterConsistency | undefined {
   const given = consistency ?? (linearizable && { spec: linearizable, levels: ['linearizable'] as const })
+  if (given === undefined) return undefined
   // Whether a fenced lock may expire depends on the calls that the test has, and not on those that one run happens to make.
-  return given && { ...given, spec: resolveLockExpiry(given.spec, (f) => Object.hasOwn(calls, f)) }
+  const spec = resolveLockExpiry(given.spec, (f) => Object.hasOwn(calls, f))
+  return { ...given, spec: fitsCalls ? relaxExpiringLock(spec) : spec }
 }
 
 /** Returns the names of the calls that make the final reads, or empty the queue. There are none unless a level needs them. */

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { checkCluster } from '../api/cluster.ts'
-import { counter, growOnlySet, keyValue, lease, log, mutex, queue, register, set, verify } from '../properties/index.ts'
+import { counter, fencedLock, growOnlySet, keyValue, lease, log, mutex, queue, register, set, verify } from '../properties/index.ts'
 import type { Untyped } from './disk.ts'
-import type { CallEvent, ClusterOptions } from './options.ts'
+import type { CallEvent, ClusterOptions, ClusterResult } from './options.ts'
 import { encodePlan } from './replay-string.ts'
 import { checkBriefly, findFailure } from './testing/check.ts'
 import { createProject } from './testing/project.ts'
@@ -175,6 +175,53 @@ it('compares the writes of a key only by way of its own reads, unless versions i
     })
   expect(await check()).toMatchObject({ untested: [] })
   await expect(check('sequential')).rejects.toThrow('lost write: node 1 wrote 4 to a')
+})
+
+describe('a lock that can expire', () => {
+  /** Makes calls 10 ms apart, each given as its node, name and result. A lease lasts 35 ms. */
+  function replayCalls(spec: Untyped, script: string, fitsCalls = true): Promise<ClusterResult> {
+    const rows = script.split(', ').map((row) => row.split(' ') as [node: string, name: string, result?: string])
+    const steps = rows.map(([node, name], i) => ({ kind: 'call' as const, name, node: Number(node), atMs: 10 * i, value: i + 1 }))
+    const run = (): unknown => {
+      const result = rows[Math.round(performance.now() / 10)]?.[2]
+      return result && JSON.parse(result)
+    }
+    const calls = spec === lease ? { acquire: { run, value: () => 35 }, release: run } : { acquire: run, release: run, use: run }
+    const replay = encodePlan({ seed: 1, nodes: 2, latencyMs: 1, quietMs: 10, steps, fitsCalls })
+    return checkBriefly({ start: () => ({}), nodes: 2, calls, replay, linearizable: spec })
+  }
+
+  it.each([
+    ['a late release returns nothing', fencedLock, '0 acquire 1, 1 acquire 2, 0 release'],
+    ['a late release returns true', fencedLock, '0 acquire 1, 1 acquire 2, 0 release true'],
+    ['a retried release returns false', lease, '0 acquire true, 0 release false, 1 acquire true'],
+    [
+      'a late release of a lease returns nothing',
+      lease,
+      '0 acquire true, 1 acquire false, 1 release, 1 release, 1 acquire true, 0 release',
+    ],
+  ])('passes if %s, except in the replay string of an earlier version', async (_, spec, script) => {
+    await replayCalls(spec, script)
+    await expect(replayCalls(spec, script, false)).rejects.toThrow('linearizable is violated')
+  })
+
+  it.each([
+    ['a token recurs', fencedLock, '0 acquire 1, 0 release, 1 acquire 1'],
+    ['an old token is accepted', fencedLock, '0 acquire 1, 1 acquire 2, 1 use true, 0 use true'],
+    ['a release frees a later lease of its node', lease, '0 acquire true, 0 release, 0 acquire true, 1 acquire true'],
+    [
+      "a late release frees another node's lease",
+      lease,
+      '0 acquire true, 1 release, 1 release, 1 release, 1 acquire true, 0 release, 0 acquire true',
+    ],
+  ])('fails if %s', async (_, spec, script) => {
+    await expect(replayCalls(spec, script)).rejects.toThrow('linearizable is violated')
+  })
+
+  it('is released once after several acquisitions', async () => {
+    const { calls } = await replayCalls(fencedLock, '0 acquire 1, 0 acquire 2, 0 release, 0 release')
+    expect(calls['release']?.ok).toBe(1)
+  })
 })
 
 it('lists a level as untested if it applied only to some histories', async () => {

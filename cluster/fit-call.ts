@@ -49,6 +49,11 @@ export function chooseArgument(spec: Spec, call: NewCall, earlier: readonly Made
   return spec.name === 'counter' || spec.name === 'semaphore' ? 1 : unique
 }
 
+/** Returns whether a call is an operation of a lock whose argument means nothing to the specification. */
+export function isPlainLockCall({ name: lock }: Spec, name: string): boolean {
+  return lock === 'mutex' || (lock === 'fenced-lock' && name !== 'use') || (lock === 'lease' && name === 'release')
+}
+
 /**
  * Returns whether a client may make a call.
  * @param earlier the earlier calls with the same key

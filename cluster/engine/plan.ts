@@ -101,7 +101,10 @@ export interface ClusterPlan {
    * a failure, a process ID never recurs, and a Unix socket has no file.
    */
   readonly isSupervised?: boolean
-  /** Whether the calls are fitted to the specification of `consistency`; see fit-call.ts. Before version 0.6, they never were. */
+  /**
+   * Whether the calls are fitted to the specification of `consistency`, and a lock's specification to the calls; see fit-call.ts and
+   * `relaxExpiringLock`. Before version 0.6, they never were.
+   */
   readonly fitsCalls?: boolean | undefined
 }
 

@@ -17,6 +17,11 @@ export class Master {
         state.until = Date.now() + leaseMs
         return token
       },
+      release({ token }, from) {
+        if (state.holder !== from || state.token !== token) return false
+        Object.assign(state, { holder: null, until: 0 })
+        return true
+      },
       use({ token }) {
         if (token < state.fence && bug !== 'no-sequencer-check') return false
         state.fence = token
@@ -43,6 +48,7 @@ export class Client {
   #waiting = new Map()
   #until = 0
   #token
+  #releases = 0
 
   constructor({ send, onMessage }, bug) {
     Object.assign(this, { send, bug })
@@ -59,14 +65,22 @@ export class Client {
     return this.#requestLease({ type: 'acquire' })
   }
 
+  /** Resolves with whether the master has freed the lease. */
+  release() {
+    this.#until = 0
+    this.#releases++
+    return this.#request({ type: 'release', token: this.#token })
+  }
+
   use(token) {
     return this.#request({ type: 'use', token })
   }
 
   async #requestLease(request) {
-    const sentMs = Date.now()
+    const [sentMs, releases] = [Date.now(), this.#releases]
     const token = await this.#request(request)
-    if (token === false) return false
+    // A release may have overtaken the reply.
+    if (token === false || releases !== this.#releases) return false
     this.#token = token
     this.#until = Math.max(this.#until, (this.bug === 'lease-from-receipt' ? Date.now() : sentMs) + leaseMs)
     return token
