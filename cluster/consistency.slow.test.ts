@@ -60,7 +60,7 @@ const correct: [string, Store, Untyped, LevelName[], Parameters?][] = [
 const faulty: [string, Store, Untyped, LevelName, RegExp, Parameters?][] = [
   ['a map whose versions ignore its peers', createMap('ignores-peers'), keyValue, 'eventual', /lost write: node \d wrote \S+ to k\d/],
   ['a map whose versions ignore its peers', createMap('ignores-peers'), keyValue, 'no-lost-writes', /lost write/],
-  ['a map without tombstones', createMap('forgets-deletions'), keyValue, 'eventual', /lost write: node \d wrote null/],
+  ['a map without tombstones', createMap('forgets-deletions'), keyValue, 'eventual', /lost write: node \d deleted k\d/],
   ['a map with a stale cache', createMap('hides-own-writes'), keyValue, 'read-your-writes', /stale read: node \d read/],
   ['a map that shows late messages', createMap('goes-back'), keyValue, 'monotonic-reads', /non-monotonic read/],
   ['a last-writer-wins map in real time', createMap(), keyValue, 'eventual', /real time/, { versions: 'real-time' }],

@@ -1,5 +1,6 @@
 import { createServer, get, type RequestListener } from 'node:http'
 import { describe, expect, it } from 'vitest'
+import { register } from '../properties/index.ts'
 import type { ClusterNodeContext } from './options.ts'
 import { findFailure } from './testing/check.ts'
 
@@ -61,7 +62,23 @@ describe('the report of a run that never settles', { tags: 'slow' }, () => {
     const { message } = await findFailure({ ...neverSettles, start })
     expect(message).toMatch(/… \d+ periodic steps omitted/)
     expect(message).toContain('version: 7')
+    expect(message).toContain('step 1 stands for many events, of which 1.001 is one')
     expect(message.match(/timeout of 100 ms/g)?.length).toBeLessThan(3)
+  })
+
+  it('numbers its rows from 1 to the count in its title if the options have consistency', async () => {
+    const start = ({ id, send, onMessage }: ClusterNodeContext) => {
+      onMessage(doNothing)
+      setInterval(() => send(1 - id, 'beat'), 100)
+      setTimeout(() => send(1 - id, 'late'), 10_000)
+    }
+    const calls = { write: doNothing, read: () => null }
+    const consistency = { spec: register, levels: ['eventual'] } as const
+    const { message } = await findFailure({ nodes: 2, faults: [], settleMs: 20_000, start, calls, consistency })
+    const numbers = [...message.matchAll(/^ +([\d.]+) +[│●◆├]/gm)].map(([, number]) => Number(number))
+    expect(message).toContain('periodic steps omitted')
+    expect(message).toContain(`cluster · ${numbers.length} steps`)
+    expect(numbers).toEqual(numbers.map((_, i) => i + 1))
   })
 })
 

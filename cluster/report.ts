@@ -1,10 +1,11 @@
 /** The error for a violation, and its text. */
 import { sortBy } from '../core/collections.ts'
 import { groupsOf } from '../core/groups.ts'
-import { plural } from '../core/text/quantities.ts'
+import { joinWithAnd, plural } from '../core/text/quantities.ts'
 import { visible } from '../core/text/text.ts'
 import { describeFault, formatMs } from './engine/log.ts'
 import { listEffectiveSteps } from './engine/shrink.ts'
+import type { ClusterSimulator } from './engine/simulator.ts'
 import type { ClusterViolation } from './engine/violation.ts'
 import { encodePlan } from './replay-string.ts'
 import type { FailedRun } from './search.ts'
@@ -48,7 +49,20 @@ function describeSteps({ simulator, history }: FailedRun['run']): string[] {
     return formatLine(step.atMs, text)
   })
   const calls = history.records.size
-  return [`It takes ${plural(calls, 'call')} and ${plural(steps.length - calls, 'fault')}${steps.length > 0 ? ':' : '.'}`, ...lines]
+  const counts = `${plural(calls, 'call')} and ${plural(steps.length - calls, 'fault')}`
+  return [`It takes ${counts}${describeSteering(simulator)}${steps.length > 0 ? ':' : '.'}`, ...lines]
+}
+
+/** Returns a clause about the losses and delays of a steered run, which are not among its faults. It is empty if there are none. */
+function describeSteering({ schedule = [], longestHoldsMs: { message, timer }, plan }: ClusterSimulator): string {
+  const [lost = 0, duplicated = 0] = ['drop', 'duplicate'].map((kind) => schedule.filter((step) => step.kind === kind).length)
+  const parts = [
+    ...(lost > 0 ? [plural(lost, 'lost message')] : []),
+    ...(duplicated > 0 ? [plural(duplicated, 'duplicated message')] : []),
+    ...(message > plan.latencyMs ? [`messages held for up to ${formatMs(message)}`] : []),
+    ...(timer > plan.latencyMs ? [`timers up to ${formatMs(timer)} late`] : []),
+  ]
+  return parts.length === 0 ? '' : `, with ${joinWithAnd(parts)}`
 }
 
 /**

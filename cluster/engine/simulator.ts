@@ -283,6 +283,8 @@ export class ClusterSimulator {
   holder: EventHolder | undefined
   /** The steps that a steering has taken. Absent if the run is not steered. */
   schedule: SteeredStep[] | undefined
+  /** The longest time for which a steering has held back a message, and a timer that was due. Only a run with a log measures them. */
+  readonly longestHoldsMs: { message: number; timer: number } = { message: 0, timer: 0 }
   /** Whether the run reached `maxEvents` before the cluster had recovered. */
   isCutShort = false
   eventCount = 0

@@ -46,6 +46,23 @@ function createEcho(received: unknown[] = []): ClusterOptions<Untyped> {
 const sendValue = async (steering: Steering, value?: string) => (await steering.call(0, 'send', value))[0] as HeldMessage
 
 describe('a steered run', () => {
+  it('fires simultaneous timers in the same order after its release, whether or not it has peeked at them', async () => {
+    const listFired = async (peeks: boolean): Promise<number[]> => {
+      const fired: number[] = []
+      const start = ({ id }: ClusterNodeContext) => ({ arm: () => void setTimeout(() => fired.push(id), 50) })
+      await steer({ nodes: 2, start, calls: { arm: (node) => node.arm() } }, async (steering) => {
+        if (peeks) steering.peekTimer(1)
+        for (const node of [0, 1]) await steering.call(node, 'arm')
+        await steering.release()
+      })
+      return fired
+    }
+    expect([await listFired(true), await listFired(false)]).toEqual([
+      [0, 1],
+      [0, 1],
+    ])
+  })
+
   it('delivers only the chosen messages, and runs their short timers within the step', async () => {
     const received: unknown[] = []
     await steer(createEcho(received), async (steering) => {

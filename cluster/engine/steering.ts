@@ -28,6 +28,7 @@ interface MessageInFlight extends HeldMessage {
   readonly segments: LoggedSegment[]
   /** The number of the simulator's event that sent the message. */
   readonly event: number
+  readonly sentMs: number
   /** For each segment, and for any end of the connection that follows, the function that schedules its arrival. */
   readonly arrivals: ((outcome: MessageStep['kind']) => void)[]
 }
@@ -92,7 +93,8 @@ export class Steering implements EventHolder {
 
   /** Returns the timer that `advance` would fire first. */
   peekTimer(node: number): HeldTimer | undefined {
-    const timers = [...this.#queueOf(this.simulator.incarnationOf(node)).timers].filter(({ isWithheld }) => !isWithheld)
+    // This must create no queue. Their order breaks the ties between timers in `release`, and `follow` does not repeat a peek.
+    const timers = [...(this.#queues.get(this.simulator.incarnationOf(node))?.timers ?? [])].filter(({ isWithheld }) => !isWithheld)
     return sortBy(timers, ({ rankMs }) => rankMs)[0]
   }
 
@@ -218,7 +220,8 @@ export class Steering implements EventHolder {
     } else {
       const sentIn = this.steps.length
       const index = this.#messages.filter((other) => other.sentIn === sentIn && other.from === from && other.to === to).length
-      this.#messages.push({ from, to, sentIn, index, content, segments: segment ? [segment] : [], channel, event, arrivals: [arrive] })
+      const segments = segment ? [segment] : []
+      this.#messages.push({ from, to, sentIn, index, content, segments, channel, event, sentMs: this.simulator.nowMs, arrivals: [arrive] })
     }
   }
 
@@ -292,7 +295,15 @@ export class Steering implements EventHolder {
     ;[this.#waitedMs, this.#periodMs] = [0, 0]
     await begin()
     await (step !== null && 'overlaps' in step ? simulator.runEvents(simulator.nowMs) : this.#settle())
+    if (simulator.log !== null) this.#measureHolds()
     return this.#messages.filter(({ sentIn }) => sentIn === this.steps.length)
+  }
+
+  #measureHolds(): void {
+    const { nowMs, longestHoldsMs: longest } = this.simulator
+    longest.message = Math.max(longest.message, nowMs - (this.#messages[0]?.sentMs ?? nowMs))
+    for (const [node, { timers }] of this.#queues)
+      if (node.isAlive) for (const { dueMs } of timers) longest.timer = Math.max(longest.timer, nowMs - dueMs)
   }
 
   /** Runs the scheduled events, of which the first may be as late as `startMs`. */

@@ -45,13 +45,7 @@ export function drawClusterLog(simulator: ClusterSimulator, maxSteps: number, en
   const lanes = [...new Array(plan.nodes + Number(hasPropertyLane)).keys()]
   const names = simulator.roles || hasPropertyLane ? lanes.map((lane) => simulator.nameOf(lane < plan.nodes ? lane : -1)) : []
   const roles = names.map((name) => ({ name, count: 1, isNumbered: false }))
-  const periodic = unanswered === undefined ? new Set() : findPeriodicSteps(all, Math.max(0, ...[...simulator.effectiveSteps].map(endOf)))
-  const shown = selectSteps(
-    simulator,
-    all.filter((step) => !periodic.has(step)),
-    maxSteps,
-    unanswered,
-  )
+  const { shown, periodic } = abridgeSteps(simulator, all, maxSteps, unanswered)
   const undrawn = new Set(all.flatMap((step) => (shown.has(step) ? [] : [step.sent, step.taken].flat())))
   const steps: DocumentStep[] = []
   const firstSteps: MessageStep[] = []
@@ -112,7 +106,9 @@ export function findStepSerial(simulator: ClusterSimulator, number: number): num
  */
 function numberSteps(simulator: ClusterSimulator): Map<MessageStep, string> {
   const steps = listMessageSteps(simulator.log ?? [], endsInViolation(simulator), simulator.plan.nodes)
-  const relevant = selectSteps(simulator, steps, maxWholeSteps)
+  // Released versions folded no periodic steps, and their replay strings never have `fitsCalls`.
+  const unanswered = simulator.plan.fitsCalls ? simulator.violation?.unanswered : undefined
+  const { shown: relevant } = abridgeSteps(simulator, steps, maxWholeSteps, unanswered)
   let last = 0
   const numbers = subdivideNumbers(
     steps.map((step, i) => (i === 0 || relevant.has(step) || relevant.has(steps[i - 1] as MessageStep) ? ++last : last)),
@@ -143,6 +139,22 @@ function listSources({ taken, sent }: MessageStep): MessageSource[] {
 function describeGap(count: number, periodicCount: number): string {
   if (periodicCount === count) return `… ${plural(count, 'periodic step')} omitted`
   return `… ${plural(count, 'step')} omitted${periodicCount === 0 ? '' : `, ${formatCount(periodicCount)} of them periodic`}`
+}
+
+/**
+ * Returns the steps to draw, and the periodic ones, which are not among them.
+ * @param unanswered absent if the run has settled, in which case no step counts as periodic
+ */
+function abridgeSteps(
+  simulator: ClusterSimulator,
+  steps: readonly MessageStep[],
+  maxSteps: number,
+  unanswered: readonly LoggedRequest[] | undefined,
+): Readonly<Record<'shown' | 'periodic', ReadonlySet<MessageStep>>> {
+  const quietFromMs = Math.max(0, ...[...simulator.effectiveSteps].map(endOf))
+  const periodic = unanswered === undefined ? new Set<MessageStep>() : findPeriodicSteps(steps, quietFromMs)
+  const others = steps.filter((step) => !periodic.has(step))
+  return { shown: selectSteps(simulator, others, maxSteps, unanswered), periodic }
 }
 
 /**

@@ -136,7 +136,7 @@ const symbolsOfLanes: Readonly<Record<string, string>> = {
   '║': 'partitioned',
 }
 
-function renderTitle({ trace, outdated }: Drawable, width: number): StyledText[] {
+function renderTitle({ trace, outdated, stepNumbers = [] }: Drawable, width: number): StyledText[] {
   const constants = Object.entries(headerConstants(trace))
     .map(([name, value]) => `${name}=${value}`)
     .join(' ')
@@ -149,7 +149,9 @@ function renderTitle({ trace, outdated }: Drawable, width: number): StyledText[]
   ]
   const about = ['', ...kind, ...trace.bugs.map((bug) => `bug ${bug}`), ...fairness, steps].join(' · ')
   const source = outdated === undefined ? '' : `drawn from the saved trace, because ${outdated}`
-  const subtitles = [constants, source].filter((text) => text !== '').map((text) => [span('  '), span(visible(text), 'dim')])
+  const subdivided = stepNumbers.find((number) => number.includes('.'))
+  const numbering = subdivided === undefined ? '' : `step ${subdivided.split('.')[0]} stands for many events, of which ${subdivided} is one`
+  const subtitles = [constants, source, numbering].filter((text) => text !== '').map((text) => [span('  '), span(visible(text), 'dim')])
   return [[span(visible(titleOf(trace)), 'bold'), span(visible(about))], ...subtitles].flatMap((line) => wrap(line, { width, indent: 2 }))
 }
 
