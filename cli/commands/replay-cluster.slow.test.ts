@@ -168,7 +168,7 @@ export default { ...describeQuorumStore(), always: { neverDeleted: (_, history) 
   })
 
   it('does not pass if every bug is skipped', async () => {
-    expect((await replay('--only', 'name-kept-without-data')).status).toBe(3)
+    expect((await replay('--only', 'name-kept-without-data', '--skip-property', 'neverDeleted')).status).toBe(3)
   })
 
   it.each([

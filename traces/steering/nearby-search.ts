@@ -29,14 +29,22 @@ export interface TraceGuide {
   readonly requiredCalls: readonly string[]
   /** The calls that only a trace can give an argument, and that the ordinary search therefore leaves out. */
   readonly steeredCalls?: readonly string[]
-  /** The reason why no run can follow the trace. */
+  /** The reason why no run can follow the trace, and what to do about it. Only the ordinary search is then made. */
   readonly obstacle?: string | undefined
   /** Whether the trace does not concern these nodes: the simulator lacks one of its faults, or the options claim only other levels. */
   readonly isOutOfScope?: boolean
   /** A part of the trace that the runs lack. They may still find a violation, but cannot show that it is prevented. */
   readonly omission?: string | undefined
+  /** Whether the search ends with loose runs, which depart further from the trace. */
+  readonly hasLooseRuns?: boolean
   /** Makes one run on started nodes. Resolves with `undefined` if the guide cannot tell how far they have followed the trace. */
-  steer(steering: Steering, run: UserWorkload, search: ClusterSearch, random: RandomStream): Promise<MissedStep | 'followed' | undefined>
+  steer(
+    steering: Steering,
+    run: UserWorkload,
+    search: ClusterSearch,
+    random: RandomStream,
+    isLoose: boolean,
+  ): Promise<MissedStep | 'followed' | undefined>
 }
 
 /** The first step of a trace that a run has not taken. */
@@ -73,6 +81,8 @@ type NearbyPass = ReturnType<ClusterSearch['concludeSteering']> & {
 
 /** The default budgets. They are counted, so that a verdict does not depend on the machine. */
 const budget = { runs: 250, events: 150_000 } as const
+/** The factor by which loose runs extend those budgets. They come last, because the others find most bugs more often. */
+const looseFactor = 1.5
 /** The shares of its default budget that the ordinary search gets. Programs are slow, and `checkCluster` rarely lets them use all of it. */
 const ordinaryShares = { programs: 0.03, others: 0.2 } as const
 /** The number of runs for which the search goes on looking for the trace's property, once it has seen another violation. */
@@ -91,7 +101,7 @@ export async function replayNearby(
     const notes = isResized ? [...failed.notes, `To repeat this run with checkCluster, also set nodes: ${guide.nodes}.`] : failed.notes
     return {
       verdict: 'reproduced',
-      ...explainFailure(trace, guide, failed, foundBy),
+      ...explainFailure(trace, guide, failed, foundBy, runs),
       foundBy,
       failed: { ...failed, notes },
       runs,
@@ -104,14 +114,15 @@ export async function replayNearby(
       return findObstacle(guide, host, search) ?? searchNearTrace(guide, options, search)
     }),
   )
-  if (typeof nearby === 'string') return { verdict: 'inconclusive', reason: nearby, runs: 0, warnings: [] }
-  if ('failed' in nearby) return describeFailure(nearby.failed, 'trace', nearby.runs)
+  if (typeof nearby === 'object' && 'failed' in nearby) return describeFailure(nearby.failed, 'trace', nearby.runs)
 
-  const { runs, faithfulRuns } = nearby
+  const runs = typeof nearby === 'string' ? 0 : nearby.runs
   const ordinary = await getOrMake(searches, options.nodes, () => withHost(createHost, (host) => searchOrdinarily(guide, options, host)))
   if (typeof ordinary === 'object' && 'run' in ordinary) return describeFailure(ordinary, 'search', runs)
-  const warnings = [...new Set([...nearby.warnings, ...(typeof ordinary === 'string' ? [] : ordinary.warnings)])]
+  const warnings = [...new Set([nearby, ordinary].flatMap((search) => (typeof search === 'string' ? [] : search.warnings)))]
   const conclude = (verdict: NearbyReplay['verdict'], reason: string): NearbyReplay => ({ verdict, reason, runs, warnings })
+  if (typeof nearby === 'string') return conclude('inconclusive', nearby)
+  const { faithfulRuns } = nearby
   const gap = nearby.shortfall ?? guide.omission ?? findMissingFault(trace, options)
   if (gap !== undefined || typeof ordinary === 'string') return conclude('inconclusive', gap ?? String(ordinary))
   const followed = faithfulRuns === 0 ? '' : `, of which ${formatCount(faithfulRuns)} took all of its steps`
@@ -142,7 +153,7 @@ function findObstacle({ nodes, hasCrash, obstacle }: TraceGuide, host: NodeHost,
   const size = roles?.length ?? search.size
   if (size < nodes) return `the trace needs ${plural(nodes, 'node')}, but the cluster has ${size}; raise ${roles ? 'count' : 'nodes'}`
   const canCrash = search.faults.includes('crash') && !roles?.every(({ spared }) => spared.includes('crash'))
-  return obstacle ?? (hasCrash && !canCrash ? 'the trace restarts a node, but the options allow no crash' : undefined)
+  return obstacle ?? (hasCrash && !canCrash ? 'the trace restarts a node, but the options allow no crash; allow it in faults' : undefined)
 }
 
 /** Returns the fault that a trace needs, if it is off by default and the options do not turn it on. */
@@ -161,7 +172,9 @@ async function searchNearTrace(
   options: AnyClusterOptions,
   search: ClusterSearch,
 ): Promise<NearbyPass | { readonly failed: FailedRun; readonly runs: number }> {
-  const { seed = 1, latencyMs = 10, runs: maxRuns = budget.runs } = options
+  const factor = guide.hasLooseRuns ? looseFactor : 1
+  const { seed = 1, latencyMs = 10, runs: maxRuns = factor * budget.runs } = options
+  const maxEvents = options.runs === undefined ? factor * budget.events : Number.POSITIVE_INFINITY
   const { tested, untested } = search.concludeSteering()
   const focus = guide.properties.find((name) => tested.includes(name) || untested.has(name))
   /** The first run that has violated another property than the trace's. */
@@ -169,15 +182,15 @@ async function searchNearTrace(
   /** The latest step at which any run has first left the trace. */
   let furthest: MissedStep | undefined
   let [runs, faithfulRuns, events] = [0, 0, 0]
-  const hasBudget = (): boolean =>
-    runs < Math.min(maxRuns, (other?.index ?? maxRuns) + runsAfterOtherViolation) && (options.runs !== undefined || events < budget.events)
+  const hasBudget = (): boolean => runs < Math.min(maxRuns, (other?.index ?? maxRuns) + runsAfterOtherViolation) && events < maxEvents
   while (hasBudget() && !(runs > 0 && search.isOverdue)) {
     const index = runs++
+    const isLoose = factor * index >= maxRuns || factor * events >= maxEvents
     const random = new RandomStream(seed, index)
     const plan = { seed: random.below(2 ** 31), nodes: search.size, latencyMs, quietMs: 100 * latencyMs, steps: [], schedule: [], focus }
     const { simulator } = await search.steerRun(index, plan, async (steering, run) => {
       await steering.start()
-      const progress = await guide.steer(steering, run, search, random)
+      const progress = await guide.steer(steering, run, search, random, isLoose)
       if (progress === 'followed') faithfulRuns++
       else if (progress !== undefined && progress.step > (furthest?.step ?? 0)) furthest = progress
     })
@@ -223,14 +236,15 @@ function explainFailure(
   guide: TraceGuide,
   { run }: FailedRun,
   foundBy: 'trace' | 'search',
+  nearbyRuns: number,
 ): Pick<NearbyReplay, 'reason' | 'otherProperty'> {
   const { violation, schedule = [] } = run.simulator
   const { property = '', message } = violation ?? {}
   const isOther = !guide.properties.includes(property) && hasViolation(trace)
   // Such a run is more likely to have another cause than the trace.
   const addsRestart = schedule.some(({ kind }) => kind === 'restart') && !guide.hasCrash
-  const where =
-    foundBy === 'search' ? ' in a random run, though in none near the trace' : addsRestart ? ' after a restart that the trace lacks' : ''
+  const inSearch = ` in a random run, though ${nearbyRuns === 0 ? 'no run could follow' : 'in none near'} the trace`
+  const where = foundBy === 'search' ? inSearch : addsRestart ? ' after a restart that the trace lacks' : ''
   const contrast = isOther ? ` (the trace violates ${trace.property})` : ''
   return {
     reason: `${property} is violated${where}${contrast}${message ? `: ${message}` : ''}`,

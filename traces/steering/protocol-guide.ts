@@ -52,9 +52,13 @@ export function createProtocolGuide(trace: TraceDocument, options: AnyClusterOpt
     remedy,
     requiredCalls,
     omission: isUnclaimed ? `${levels[0]} is not among consistency.levels` : omission,
-    obstacle: losesDisk ? 'the trace needs a node that loses its disk, which checkCluster does not simulate' : undefined,
+    obstacle: losesDisk
+      ? 'the trace needs a node that loses its disk, which checkCluster does not simulate; replay it on a node driver'
+      : undefined,
     isOutOfScope: losesDisk || isUnclaimed,
-    steer: (steering, _, { faults }, random) => steerScript({ steering, faults, callers, names }, script, random).then(() => undefined),
+    hasLooseRuns: true,
+    steer: (steering, _, { faults }, random, isLoose) =>
+      steerScript({ steering, faults, callers, names }, script, random, isLoose).then(() => undefined),
   }
 }
 

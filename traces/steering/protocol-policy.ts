@@ -4,6 +4,9 @@
  * The shortest counterexample has fewer nodes, smaller quorums and fewer round trips than a real cluster, and counts time in ticks. So each
  * run draws its own style, as in swarm testing (Groce et al., ISSTA 2012): who plays which node, how long a tick is, and how readily
  * messages arrive that the trace lacks.
+ *
+ * Real nodes may also be unable to serve a call as the trace does, as when a coordinator always counts its own reply. So a loose run keeps
+ * the order of the calls, faults and timeouts, but draws the node of each call and the peers that answer it.
  */
 import { ids } from '../../checker/index.ts'
 import type { HeldMessage, Steering } from '../../cluster/engine/steering.ts'
@@ -28,8 +31,8 @@ const maxTimers = 30
 const deadlinesMs = [200, 60_000] as const
 
 /** Takes the phases of a script, and then lets the nodes run freely until they have recovered. */
-export function steerScript(cluster: SteeredCluster, script: Script, random: RandomStream): Promise<void> {
-  return new ScriptPolicy(cluster, script, random).run()
+export function steerScript(cluster: SteeredCluster, script: Script, random: RandomStream, isLoose: boolean): Promise<void> {
+  return new ScriptPolicy(cluster, script, random, isLoose).run()
 }
 
 class ScriptPolicy {
@@ -53,9 +56,11 @@ class ScriptPolicy {
   readonly #eagerness: number
   /** The probability that a random node answers a call at once, as a larger quorum requires. */
   readonly #help: number
+  /** In a loose run, the number of round trips after which a call's further messages stay in flight. Otherwise it is 0. */
+  readonly #roundTrips: number
   #tickMs: number | undefined
 
-  constructor(cluster: SteeredCluster, script: Script, random: RandomStream) {
+  constructor(cluster: SteeredCluster, script: Script, random: RandomStream, isLoose: boolean) {
     this.#cluster = cluster
     this.#steering = cluster.steering
     this.#script = script
@@ -66,6 +71,7 @@ class ScriptPolicy {
     this.#noise = random.pick([0, 0.1, 0.3])
     this.#eagerness = random.pick([0, 0.5, 1])
     this.#help = random.pick([0, 0, 0.5, 1])
+    this.#roundTrips = isLoose ? random.pick([1, 1, 2, 3]) : 0
   }
 
   async run(): Promise<void> {
@@ -96,7 +102,9 @@ class ScriptPolicy {
     const calls = phases.filter((phase) => phase.kind === 'call')
     const added = ids(calls.length === 0 ? 0 : random.pick([0, 0, 1, 2])).map(() => random.pick(calls))
     const kept = phases.filter(() => !random.chance(this.#noise / 2))
-    return [...kept, ...added.map((call) => (random.chance(0.5) ? call : { ...call, node: random.below(this.#groups.length) }))]
+    const move = (phase: Phase): Phase =>
+      phase.kind !== 'call' || random.chance(0.5) ? phase : { ...phase, node: random.below(this.#groups.length) }
+    return [...(this.#roundTrips === 0 ? kept : kept.filter(({ kind }) => kind !== 'deliver').map(move)), ...added.map(move)]
   }
 
   /** The nodes that get reads and writes are mere clients if the others are enough to play the servers. */
@@ -181,7 +189,21 @@ class ScriptPolicy {
     await this.#steering.call(node, this.#cluster.names.get(name) ?? name)
     const isNew = (message: HeldMessage): boolean => message.sentIn >= sentIn
     if (!group.includes(node)) await this.#flush(this.#nodes, (message) => isNew(message) && [message.from, message.to].includes(node))
-    if (this.#random.chance(this.#help)) await this.#flush([node, ...group, this.#random.pick(this.#nodes)], isNew)
+    if (this.#roundTrips > 0) await this.#answer([node, ...group], isNew)
+    else if (this.#random.chance(this.#help)) await this.#flush([node, ...group, this.#random.pick(this.#nodes)], isNew)
+  }
+
+  /** Lets some of the nodes that a call has contacted answer it: a single one, or as many as a majority needs. */
+  async #answer(callers: readonly number[], isNew: (message: HeldMessage) => boolean): Promise<void> {
+    const [steering, random] = [this.#steering, this.#random]
+    await this.#flush(callers, isNew)
+    const contacted = new Set(steering.pending.filter(isNew).map(({ to }) => to))
+    const ranks = this.#nodes.map(() => random.next())
+    const peers = sortBy([...contacted], (node) => ranks[node]).slice(0, random.pick([1, Math.ceil(contacted.size / 2)]))
+    const nodes = [...callers, ...peers]
+    for (let hop = 0; hop < 2 * this.#roundTrips; hop++)
+      for (const message of steering.pending.filter((one) => isNew(one) && nodes.includes(one.from) && nodes.includes(one.to)))
+        if (steering.pending.includes(message)) await steering.deliver(message)
   }
 
   /** Delivers the messages among some nodes, and those that follow from them. */

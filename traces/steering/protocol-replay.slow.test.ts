@@ -2,10 +2,11 @@ import { describe, expect, it } from 'vitest'
 import { checkCluster } from '../../api/cluster.ts'
 import { replayOnTarget } from '../../api/drivers.ts'
 import { type CheckOptions, check, type Model } from '../../checker/index.ts'
+import type { Untyped } from '../../cluster/disk.ts'
 import { chubby, chubbyCache, chubbyCell, dynamo, replication, transactions } from '../../models/index.ts'
 import { keyValue, register } from '../../properties/index.ts'
 import type { TraceDocument } from '../document/format.ts'
-import { describeLeaseService, describeQuorumStore, describeReplicaSet } from './testing/protocol-clusters.ts'
+import { describeLeaseService, describeQuorumStore, describeRepairingStore, describeReplicaSet } from './testing/protocol-clusters.ts'
 
 const loadEditable = async (protocol: string): Promise<Model> =>
   (await import(new URL(`../../examples/protocols/${protocol}-model.ts`, import.meta.url).href)).default
@@ -69,6 +70,43 @@ describe('a replay of a trace of Dynamo, replication or Chubby', () => {
     const calls = { ...store.calls, read: (node: { local(key: string): unknown }) => node.local('x') }
     const run = await replayOnTarget(myDynamo, trace, { ...store, calls, consistency: { spec: keyValue, levels: ['regular'] } } as never)
     expect([run.verdict, run.foundBy, run.otherProperty]).toEqual(['reproduced', 'trace', undefined])
+  })
+
+  it('finds an asynchronous read repair with every seed, although the second read must move to another node', async () => {
+    const constants = { R: 2, W: 2, readRepair: 'async' }
+    const trace = check(dynamo, { constants, properties: ['linearizable'], strategy: 'bfs' }).violations[0]?.trace as TraceDocument
+    for (const seed of [1, 2, 3, 4, 5, 6]) {
+      const run = await replayOnTarget(dynamo, trace, { ...describeRepairingStore('async-repair'), seed } as never)
+      expect([run.verdict, run.foundBy]).toEqual(['reproduced', 'trace'])
+    }
+    expect((await replayOnTarget(dynamo, trace, { ...describeRepairingStore(), runs: 90 } as never)).verdict).toBe('prevented')
+  })
+
+  it('makes the ordinary search if no run can follow the trace', async () => {
+    const replayWith = (bug?: string) => replayBug(dynamo, 'virtual-nodes-counted-twice', { ...describeQuorumStore(bug), runs: 100 })
+    expect(await replayWith('no-tombstones')).toMatchObject({
+      verdict: 'reproduced',
+      foundBy: 'search',
+      reason: expect.stringContaining('though no run could follow the trace'),
+    })
+    expect(await replayWith()).toMatchObject({ verdict: 'inconclusive', reason: expect.stringContaining('replay it on a node driver') })
+  })
+
+  it('says how long messages were held, and shows no argument that a lock ignores', async () => {
+    const { report } = await replayBug(chubby, 'lease-from-receipt', describeLeaseService('lease-from-receipt'))
+    expect(report).toMatch(/It takes \d calls and 0 faults, with messages held for up to [\d,]+ ms.*:\n.* acquire\(\) on node/)
+  })
+
+  it.each([
+    ['nothing', async (client: Untyped) => void (await client.release())],
+    ['true', (client: Untyped) => client.release().then(() => true)],
+    ['before the master has answered', (client: Untyped) => void client.release().catch(() => {})],
+  ])('judges a lease service correctly if release returns %s', async (_, run) => {
+    const replayWith = (bug?: string) => {
+      const nodes = describeLeaseService(bug)
+      return replayBug(chubby, 'no-sequencer-check', { ...nodes, calls: { ...nodes.calls, release: { nodes: [1, 2], run } }, runs: 150 })
+    }
+    expect([(await replayWith()).verdict, (await replayWith('no-sequencer-check')).verdict]).toEqual(['prevented', 'reproduced'])
   })
 
   it('makes a write with the call put if there is no call write', async () => {

@@ -4,10 +4,11 @@ import type { ClusterOptions } from '../../../cluster/options.ts'
 import { fencedLock, keyValue } from '../../../properties/index.ts'
 
 const load = (file: string): Promise<Untyped> => import(new URL(file, import.meta.url).href)
-const [{ QuorumStore }, { Server }, { Client, Master }] = await Promise.all([
+const [{ QuorumStore }, { Server }, { Client, Master }, { RepairingStore }] = await Promise.all([
   load('./quorum-store.mjs'),
   load('./replica-set.mjs'),
   load('./lease-service.mjs'),
+  load('./repairing-store.mjs'),
 ])
 
 export function describeQuorumStore(bug?: string): ClusterOptions<Untyped> {
@@ -16,6 +17,14 @@ export function describeQuorumStore(bug?: string): ClusterOptions<Untyped> {
     calls: { write: (node, value) => node.put('x', value), read: (node) => node.get('x'), delete: (node) => node.delete('x') },
     consistency: { spec: keyValue, levels: ['eventual'] },
     loseUnsyncedWrites: true,
+  }
+}
+
+export function describeRepairingStore(bug?: string): ClusterOptions<Untyped> {
+  return {
+    start: (context) => new RepairingStore(context, bug),
+    calls: { write: (node, value) => node.write(value), read: (node) => node.read() },
+    consistency: { spec: keyValue, levels: ['linearizable'] },
   }
 }
 
