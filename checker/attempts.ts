@@ -3,6 +3,7 @@
  *
  * - An optional symmetry holds.
  * - The model does not read the messages of a reduced network.
+ * - No step property objects to the delivery of a message that has been inferred to be obsolete.
  * - The model behaves alike on every thread.
  * - The model cannot tell proxies from real objects.
  * - No step adds special properties to objects, which earlier steps may have lost.
@@ -19,23 +20,28 @@ import { listPassedMessages } from './language/calls/mistakes.ts'
 import { setRealObjects } from './language/calls/real-objects.ts'
 import type { Model } from './language/model.ts'
 import { type Program, program } from './language/program.ts'
+import { isLiveness } from './language/properties.ts'
 import { MismatchError } from './memo/tiers.ts'
 import { downgradeReason, type PlanContext, planSearch, type SearchPlan } from './plan.ts'
 import { prepareWithinLimits } from './preparation.ts'
+import { hasOpenProperty, ProofCompanion, type ProofSearch } from './proof-companion.ts'
 import { SymmetryError } from './reduction/symmetry/symmetry-error.ts'
-import { createSearch, runSearch } from './run-search.ts'
+import { createSearch, createWalks, runSearch } from './run-search.ts'
 import { claimsAbsence } from './search/caveats.ts'
 import { attachErrorTrace, traceOfError } from './search/error-trace.ts'
 import { NetworkReadError } from './search/network-watch.ts'
 import { restoreRegistry } from './search/restore-registry.ts'
 import type { CheckResult, Progress } from './search/result.ts'
+import type { Search } from './search/search.ts'
 import { settingsOf } from './settings.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
+import type { Companion } from './strategies/companion.ts'
+import { InferenceError } from './strategies/inferring-expander.ts'
 import { ThreadMismatchError, threadMismatchReason } from './threads/thread-expander.ts'
-import { addTriggers } from './triggers.ts'
+import { addTriggers, isTriggerName } from './triggers.ts'
 
 /** The inputs of one search. */
-interface SearchAttempt extends Pick<PlanContext, 'symmetryFailure' | 'reduceFailure'> {
+interface SearchAttempt extends Pick<PlanContext, 'symmetryFailure' | 'reduceFailure' | 'inferenceFailure'> {
   readonly instance: Program
   readonly options: CheckOptions
   readonly hasThreadMismatch?: true
@@ -112,7 +118,7 @@ function* searchAndAudit(instance: Program, plan: SearchPlan, options: CheckOpti
   const dropped = { symmetryFailure: downgradeReason(plan, 'symmetry'), reduceFailure: downgradeReason(plan, 'reduce') }
   try {
     if (saved !== undefined) restoreRegistry(instance, saved)
-    const result = yield* runSearch(instance, plan, search, options)
+    const result = yield* runSearch(instance, plan, search, options, createCompanion(plan, search, options))
     const passed = claimsAbsence(result) ? listPassedMessages(search.space.machine.values.terms.primitives) : []
     // Only effects check this, and a property may have run last.
     instance.registry.requireUnchangedConstants()
@@ -121,11 +127,43 @@ function* searchAndAudit(instance: Program, plan: SearchPlan, options: CheckOpti
     return audited.isSearchInvalid ? { changes: dropped } : { result: { ...result, ...mergeCaveats([{ warnings }, audited]) } }
   } catch (error) {
     if (error instanceof NetworkReadError) return { changes: { ...dropped, reduceFailure: error.message } }
+    if (error instanceof InferenceError) return { changes: { ...dropped, inferenceFailure: error.message } }
     if (error instanceof ThreadMismatchError) return { changes: { ...dropped, hasThreadMismatch: true } }
     if (error instanceof MismatchError && instance.registry.variantCount !== variantCount) return { changes: dropped }
     yield* iterateHaltable(search.limits, attachErrorTrace(error, search, { strategy: plan.strategy, seed: plan.walks?.seed ?? null }))
     throw error
   }
+}
+
+function createCompanion(plan: SearchPlan, search: Search, options: CheckOptions): Companion | null {
+  const walks = createWalks(plan, search, options)
+  if (walks === null || !plan.mayProve) return walks
+  return new ProofCompanion(search, walks, (companion) => prepareProof(search, options, companion))
+}
+
+/**
+ * Assembles the search that may prove the safety properties of a default search. It compiles the model again, because the other properties
+ * often read the messages in flight.
+ */
+function prepareProof({ space, limits, reduction }: Search, given: CheckOptions, companion: Companion): ProofSearch | null {
+  const { given: original } = space.machine
+  const safety = [...original.properties].flatMap(([name, property]) => (isLiveness(property) || isTriggerName(name) ? [] : [name]))
+  if (safety.length === 0) return null
+  const { walkThread: _walkThread, startThread: _startThread, seed: _seed, timeMs, ...common } = given
+  const options: CheckOptions = {
+    ...common,
+    ...(hasOpenProperty(original) && { properties: safety, constants: original.constants }),
+    ...(timeMs !== undefined && { timeMs: Math.max(1, timeMs - 1000 * limits.seconds()) }),
+    strategy: 'bfs',
+    reduce: 'infer',
+    requireExhaustive: true,
+    symmetry: reduction !== undefined,
+  }
+  const instance = programForCheck(original.model, options)
+  const plan = planSearch(instance, options)
+  if (!plan.infers) return null
+  const search = createSearch(instance, plan, options)
+  return { search, run: runSearch(instance, plan, search, options, companion) }
 }
 
 /**

@@ -17,6 +17,8 @@ import { firstBoundaryExit, type SearchProvenance, stepOf, traceOf } from './sea
 import { growingSlots } from './strategies/growth.ts'
 import { isTriggerName } from './triggers.ts'
 
+const stoppedAtViolation = 'undecided: proving liveness needs the full state space, and the search stopped at a violation'
+
 export function buildResult(
   instance: Program,
   provenance: SearchProvenance,
@@ -95,6 +97,32 @@ export function buildResult(
     ...(redundant.length > 0 && { redundant }),
     guarantee: exploration.guarantee,
   }
+}
+
+/**
+ * Combines the result of an unfinished search with that of the proof beside it. A proof that has decided the check supplies the counts too.
+ * Otherwise it supplies only the verdicts of the properties that it has proved.
+ */
+export function addProof(
+  own: ResultBeforeWarnings,
+  { result, isFinal, ...proof }: NonNullable<Exploration['proof']>,
+): ResultBeforeWarnings {
+  if (result !== undefined && isFinal) {
+    const { unchecked, swarm, seconds, derived } = own
+    const explain = (property: PropertyResult): PropertyResult =>
+      property.kind === 'deadlock' ? property : { ...property, message: stoppedAtViolation }
+    const properties = Object.entries(own.properties).map(([name, property]) => [name, result.properties[name] ?? explain(property)])
+    return {
+      ...result,
+      properties: Object.fromEntries(properties),
+      unchecked,
+      seconds,
+      ...(swarm && { swarm }),
+      ...(derived && { derived }),
+    }
+  }
+  const proved = proof.proved.map((name) => [name, result?.properties[name]])
+  return { ...own, properties: { ...own.properties, ...Object.fromEntries(proved) }, proof }
 }
 
 /** Returns the results of all properties except liveness, including the deadlock check. */
@@ -212,7 +240,7 @@ function explainUndecided({ reduction }: Search, strategy: Strategy, limit: Limi
   if (limit === 'interrupted') return 'undecided: proving liveness needs the full state space, and the search was interrupted'
   if (limit !== null) return `undecided: proving liveness needs the full state space, and the search reached its limit on ${limit}`
   if (reduction !== undefined) return 'undecided: symmetry cannot decide liveness; check without symmetry'
-  return 'undecided: proving liveness needs the full state space, and the search stopped at a violation'
+  return stoppedAtViolation
 }
 
 /** Orders violations round-robin by property, so that truncating the list drops repeats first. */

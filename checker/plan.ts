@@ -29,6 +29,10 @@ export interface SearchPlan {
   readonly reduction: ReductionPlan
   /** Whether the search skips idle steps. This combines with symmetry. */
   readonly reduce: ReducePlan
+  /** Whether it also discards the messages that it infers to be obsolete, and skips covered states. That implies the former. */
+  readonly infers: boolean
+  /** Whether the search may start a second one that does, if it proves to be very large; see `ProofCompanion`. */
+  readonly mayProve: boolean
   readonly storage: StoragePlan
   /**
    * The maximum number of threads that search, where 1 means a single-threaded search. At run time, BFS also limits them by cores, memory
@@ -80,6 +84,7 @@ export interface Downgrade {
     | 'view'
     | 'symmetry'
     | 'reduce'
+    | 'infer'
     | 'disk'
   /** The option as users write it. `null` if the option still has an effect, so that it needs no warning. */
   readonly label: string | null
@@ -95,6 +100,8 @@ export interface PlanContext {
   readonly symmetryFailure?: string | null
   /** Why an earlier attempt could not use `reduce`, if it could not. */
   readonly reduceFailure?: string | null
+  /** Why an earlier attempt could skip idle steps, but not infer obsolete messages. */
+  readonly inferenceFailure?: string | null
   /** Why a completed search used one thread although its plan allowed more, if it did. */
   readonly workerShortage?: string | false
   /** Returns whether the model declares fairness, which a compiled model built with `fairness: false` has lost. Assumed true if absent. */
@@ -121,13 +128,17 @@ export function planSearch(program: Program, options: CheckOptions, context: Pla
   const walks = planWalks(options)
   const { reduction, symmetryDropped } = planReduction(program, strategy, options, context)
   const { reduce, reduceDropped } = planReduce(program, strategy, options, context)
+  const inferenceDropped = options.reduce === 'infer' && reduce === 'applied' && findInferenceConflict(program, strategy, options, context)
+  const infers = options.reduce === 'infer' && reduce === 'applied' && inferenceDropped === false
   const workers = requireWhole('workers', options.workers ?? 1, 1)
-  const singleThreaded = explainSingleThread(program, strategy, reduction, options, context)
+  const singleThreaded = infers
+    ? 'a search that infers obsolete messages uses one thread'
+    : explainSingleThread(program, strategy, reduction, options, context)
   const companion = planCompanion(program, options)
   const downgrades = listDowngrades(
     program,
     options,
-    { strategy, companion, bestStorage, symmetryDropped, reduceDropped, singleThreaded },
+    { strategy, companion, bestStorage, symmetryDropped, reduceDropped, inferenceDropped, singleThreaded },
     context,
   )
   return {
@@ -137,6 +148,8 @@ export function planSearch(program: Program, options: CheckOptions, context: Pla
     sampleWork: planSample(options, companion),
     reduction,
     reduce,
+    infers,
+    mayProve: companion !== null && allowsProof(program, options),
     storage,
     workers: singleThreaded === false ? workers : 1,
     downgrades,
@@ -151,6 +164,7 @@ interface Decisions {
   readonly bestStorage: StoragePlan
   readonly symmetryDropped: string | false
   readonly reduceDropped: string | false
+  readonly inferenceDropped: string | false
   readonly singleThreaded: string | false
 }
 
@@ -163,7 +177,7 @@ type OptionRule = readonly [option: Downgrade['option'], label: Downgrade['label
 /** Applies the option rules. Their order is the order of the warnings. */
 function listDowngrades(program: Program, options: CheckOptions, decisions: Decisions, context: PlanContext): Downgrade[] {
   const { seed, walks, bugDepth, maxViolations = 1, witness, fairness, workers = 1 } = options
-  const { strategy, companion, bestStorage, symmetryDropped, reduceDropped, singleThreaded } = decisions
+  const { strategy, companion, bestStorage, symmetryDropped, reduceDropped, inferenceDropped, singleThreaded } = decisions
   const { workerShortage = false, declaresFairness = () => true } = context
   const view = program.alikeBy
   const requires = (...strategies: readonly Strategy[]): string | false =>
@@ -192,7 +206,8 @@ function listDowngrades(program: Program, options: CheckOptions, decisions: Deci
       view !== null && strategy !== 'bfs' && `it applies only to the strategy bfs, so ${strategy} distinguishes all states`,
     ],
     ['symmetry', 'SYMMETRY', symmetryDropped],
-    ['reduce', options.reduce === true ? '--reduce' : null, reduceDropped],
+    ['reduce', options.reduce ? '--reduce' : null, reduceDropped],
+    ['infer', "--reduce=infer (reduce: 'infer')", inferenceDropped],
     ['disk', null, bestStorage === 'checkpointed' && 'liveness needs all states in memory'],
   ]
   return rules.flatMap(([option, label, reason]) => (reason === false ? [] : [{ option, label, reason }]))
@@ -244,6 +259,17 @@ export function planCompanion({ model, constants }: Program, options: CheckOptio
     count: unlimitedWalks,
     maxDepth: Math.min(maxDepth ?? Number.POSITIVE_INFINITY, swarmDefaults.maxDepth),
   }
+}
+
+/** A search that is limited to fewer states than this keeps its counts, whatever its levels point to. */
+const provedStatesMin = 5_000_000
+
+function allowsProof(
+  { networks }: Program,
+  { reduce, witness, journal, maxDepth, maxStates = Number.POSITIVE_INFINITY }: CheckOptions,
+): boolean {
+  const isRuledOut = [reduce, witness, journal, maxDepth].some((option) => option !== undefined)
+  return !isRuledOut && maxStates > provedStatesMin && networks.some(({ isOrdered }) => !isOrdered)
 }
 
 const sampleLabel = '--no-require-exhaustive (requireExhaustive: false)'
@@ -322,7 +348,7 @@ function planReduce(
   options: CheckOptions,
   { reduceFailure = null }: PlanContext,
 ): { readonly reduce: ReducePlan; readonly reduceDropped: string | false } {
-  const isRequested = options.reduce ?? program.model.spec.reduceByDefault === true
+  const isRequested = Boolean(options.reduce ?? program.model.spec.reduceByDefault === true)
   const conflict = reduceFailure ?? findReduceConflict(program, strategy)
   // After a failure, the checkpoint has been discarded or is not used.
   const saved = reduceFailure === null ? options.journal?.saved?.checkpoint : undefined
@@ -349,6 +375,23 @@ function findReduceConflict(program: Program, strategy: Strategy): string | null
     initialValues(program, shape.slots[slot] as FlatSlot).some((inbox) => Array.isArray(inbox) && inbox.length > 0)
   const filtered = filteredInboxes.find(({ slot }) => hasMessages(slot))
   return filtered === undefined ? null : `${filtered.network} has both \`initial\` messages and \`obsolete\``
+}
+
+/** Returns why a search that skips idle steps cannot also infer obsolete messages, or `false` if it can. */
+function findInferenceConflict(
+  { networks, properties }: Program,
+  strategy: Strategy,
+  options: CheckOptions,
+  context: PlanContext,
+): string | false {
+  if (context.inferenceFailure) return context.inferenceFailure
+  if (strategy !== 'bfs') return `it applies only to the strategy bfs, not to ${strategy}`
+  if (options.journal !== undefined) return 'a checkpoint does not record what has been inferred'
+  if (options.maxDepth !== undefined) return 'its levels are not the distances of states, so it cannot stop at a depth'
+  const watchesNetwork = ({ kind, slot }: { kind: string; slot?: string | null }): boolean =>
+    kind === 'step' && networks.some(({ name }) => slot?.startsWith(`${name}.`))
+  const [watcher] = [...properties].find(([, property]) => watchesNetwork(property)) ?? []
+  return watcher !== undefined && `the property ${watcher} watches a network`
 }
 
 /**

@@ -2,7 +2,7 @@
 import { UserError } from '../core/errors.ts'
 import { iterateHaltable, recoverLimit } from '../core/halt.ts'
 import type { PreparedSearch } from './bound-probes.ts'
-import { buildResult, overallVerdict } from './build-result.ts'
+import { addProof, buildResult, overallVerdict } from './build-result.ts'
 import { concludeSearch, type ResultBeforeWarnings } from './conclude.ts'
 import { findCoverageWarnings } from './coverage.ts'
 import { Machine, type MachineOptions } from './engine/machine.ts'
@@ -14,6 +14,7 @@ import type { Strategy } from './language/trace.ts'
 import { claimsOf, decideLiveness } from './liveness/decide.ts'
 import { findLassosAtLimit } from './liveness/partial.ts'
 import { downgradeReason, planSearch, type SearchPlan, type WalkSettings } from './plan.ts'
+import { Inference } from './reduction/inference/inference.ts'
 import { joinLinkedFields } from './reduction/symmetry/joined-shape.ts'
 import { SymmetryReduction } from './reduction/symmetry/reduction.ts'
 import { refinementsOf } from './refinement.ts'
@@ -29,6 +30,7 @@ import { settingsOf } from './settings.ts'
 import { assertIndexed } from './store/visited-set.ts'
 import { bfs } from './strategies/bfs.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
+import type { Companion } from './strategies/companion.ts'
 import { dfs } from './strategies/dfs.ts'
 import { delayHalts, limits } from './strategies/limits.ts'
 import { StoragePolicy } from './strategies/storage-policy.ts'
@@ -52,6 +54,7 @@ export function* runSearch(
   plan: SearchPlan,
   search: Search,
   options: CheckOptions,
+  companion: Companion | null = createWalks(plan, search, options),
 ): Generator<Progress, CheckResult, void> {
   const { strategy } = plan
   const seed = plan.walks?.seed ?? null
@@ -63,22 +66,25 @@ export function* runSearch(
   // A search with missing initial states must not be resumed, so it saves no checkpoints.
   const { journal: _, ...withoutJournal } = search
   const networks = new NetworkWatch(search, plan.reduce, search.journal?.saved?.checkpoint)
-  const run = networks.watch(limit === null ? search : withoutJournal, (watched) => runStrategy(plan, watched, options))
+  const run = networks.watch(limit === null ? search : withoutJournal, (watched) => runStrategy(plan, watched, options, companion))
   const explored = yield* iterateHaltable(search.journal === undefined ? limits : delayHalts(limits), run)
   const isExhausted = seed === null && !search.findings.enough && explored.lassos.length === 0
   const stopped = {
     ...explored,
     limit: explored.limit ?? limit ?? (isExhausted ? yield* iterateHaltable(limits, verifyObsoleteInSpace(search, explored)) : null),
   }
-  const isCutShort = stopped.limit !== null && seed === null && !search.findings.enough
+  const isCutShort = stopped.limit !== null && seed === null && !search.findings.enough && !stopped.proof?.isFinal
   const exploration = isCutShort ? yield* addLassos(search, strategy, stopped) : stopped
   requireInitial(instance, (exploration.visited ?? search.space.table.size) > 0 || exploration.limit !== null, 'boundary')
   const complete = isExhausted && exploration.limit === null
   const needsLiveness = complete && search.reduction === undefined && [...instance.properties.values()].some(isLiveness)
   if (needsLiveness) assertIndexed(search.space.table)
   const liveness = needsLiveness ? yield* iterateHaltable(limits, decideLiveness(search, exploration)) : null
-  const concluded = yield* applySearchHooks(search, buildResult(instance, { strategy, seed }, search, exploration, liveness))
+  const built = buildResult(instance, { strategy, seed }, search, exploration, liveness)
+  const proof = complete ? undefined : exploration.proof
+  const concluded = yield* applySearchHooks(search, proof === undefined ? built : addProof(built, proof))
   const result = plan.sampleWork === null ? concluded : judgeSample(concluded, search, liveness)
+  if (proof?.isFinal) return summarizeCheck({ ...(proof.result as CheckResult), ...result })
   for (const { trace } of result.violations) verifyObsoleteInTrace(search, trace)
   const walkWarnings = options.walked?.threads.flat().flatMap((batch) => batch.warnings) ?? []
   const modelWarnings = new Set([...instance.warnings(), ...walkWarnings])
@@ -89,7 +95,7 @@ export function* runSearch(
     ...(search.reduction?.warnings ?? []),
     ...(result.limit === 'memory' && limits.wasHeapFull() ? [fullHeapWarning] : []),
   ]
-  const reduction = networks.describeReduction(downgradeReason(plan, 'reduce'), result)
+  const reduction = networks.describeReduction(downgradeReason(plan, 'reduce'), downgradeReason(plan, 'infer'), result)
   return summarizeCheck({ ...result, unreduced: downgradeReason(plan, 'symmetry'), ...reduction, warnings, untested: [] })
 }
 
@@ -170,11 +176,14 @@ export function createSearch(
   const view = plan.reduction.kind === 'none' ? null : (plan.reduction.view ?? null)
   const reduction = plan.reduction.kind === 'symmetry' ? SymmetryReduction.create(space, bounds.reserve) : null
   StoragePolicy.initialize(space, reduction, view, bounds.reserve)
+  const inference = plan.infers ? new Inference(space, reduction?.transpositions ?? null, bounds.reserve) : null
+  space.filter = inference
   return {
     initial,
     space,
     ...(view !== null && { alikeBy: view.name }),
     ...(reduction !== null && { reduction }),
+    ...(inference !== null && { inference }),
     checker,
     findings: new Findings(bounds.maxViolations, (property) => checker.retire(property), {
       space,
@@ -185,6 +194,7 @@ export function createSearch(
     workers: plan.workers,
     ...(options.startThread !== undefined &&
       plan.reduction.kind === 'none' &&
+      !plan.infers &&
       instance.tlc === null && { startThread: options.startThread }),
     canSpill: plan.storage === 'spillable',
     done: done && machine.predicate('done', () => done(machine.view) === true),
@@ -192,14 +202,15 @@ export function createSearch(
   }
 }
 
-function runStrategy(
-  { strategy, walks, companion, sampleWork }: SearchPlan,
-  search: Search,
-  { walked, walkThread }: CheckOptions,
-): SearchRun {
+/** Returns the walks that accompany a search, if its plan has any. */
+export function createWalks({ companion, sampleWork }: SearchPlan, search: Search, { walkThread }: CheckOptions): SwarmCompanion | null {
+  return companion && new SwarmCompanion(search, { ...companion, maxWork: sampleWork ?? undefined }, walkThread)
+}
+
+function runStrategy({ strategy, walks }: SearchPlan, search: Search, { walked }: CheckOptions, companion: Companion | null): SearchRun {
   if (walks !== null) return runWalks(search, strategy, walks, walked)
   if (strategy === 'dfs') return dfs(search)
-  return bfs(search, companion && new SwarmCompanion(search, { ...companion, maxWork: sampleWork ?? undefined }, walkThread))
+  return bfs(search, companion)
 }
 
 /** Runs the walks numbered from `first` up to `count`. Those that other threads have completed are merged from `walked`. */

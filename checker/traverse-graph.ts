@@ -13,7 +13,7 @@ import type { Program } from './language/program.ts'
 import type { TraceStep } from './language/trace.ts'
 import { SymmetryReduction } from './reduction/symmetry/reduction.ts'
 import { CacheLimiter } from './search/cache-limiter.ts'
-import { type CheckResult, type Limit, reportedFindings } from './search/result.ts'
+import { type CheckResult, isInferred, type Limit, reportedFindings } from './search/result.ts'
 import { enumerateInitialStates, ProgressTimer } from './search/search.ts'
 import { stepOf } from './search/traces.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
@@ -81,7 +81,7 @@ export function* traverseGraph(
     }
   }
   let [generated, terminal, expanded, edgeCount] = [0, 0, 0, 0]
-  const isStoppedEarly = result.limit !== null || reportedFindings(result).length > 0
+  const isStoppedEarly = result.limit !== null || reportedFindings(result).length > 0 || isInferred(result)
   // The counts locate the end of the search. Going further could fail, for example after a type invariant was violated.
   const isBehindSearch = (): boolean => !isStoppedEarly || generated < result.generated || terminal < result.terminal
   runWithinLimits(() => {
@@ -132,7 +132,10 @@ export function* traverseGraph(
 
   const isCutShort = expanded < states || !hasAllInitial
   const finding = result.witness === null ? 'violation' : 'witness'
-  const stop = isStoppedEarly ? `the search stopped at a ${finding}` : result.reason === null && 'the model stopped the search'
+  const early = isInferred(result)
+    ? 'the graph has only as many steps as the search, which inferred obsolete messages'
+    : `the search stopped at a ${finding}`
+  const stop = isStoppedEarly ? early : result.reason === null && 'the model stopped the search'
   const partial = [
     // A limit may instead have ended the analysis of liveness, after the search.
     result.limit !== null && (isCutShort || limit !== null) && `the search reached its limit on ${result.limit}`,

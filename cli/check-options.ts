@@ -91,6 +91,9 @@ export const searchOptions: OptionTable<SearchFlags> = {
       '--reduce',
       'skip drops, and deliveries that change nothing, on unordered networks (default: on where sound, if the model sets reduceByDefault)',
     ),
+    variants: {
+      infer: 'also discard the messages that no handler will act on, and skip covered states (default: tried in a very large search)',
+    },
     negation: 'explore every drop and delivery',
   },
   purityCheck: search(

@@ -11,7 +11,11 @@ function parse(table: AnyTable, words: readonly string[]): Record<string, unknow
 }
 
 describe.each<[string, AnyTable, string]>([
-  ['check', searchOptions, '--set a=1 --set b=2 --strategy pct --seed -3 --time 5m --table --no-fairness --probe-bounds --no-symmetry'],
+  [
+    'check',
+    searchOptions,
+    '--set a=1 --set b=2 --strategy pct --seed -3 --time 5m --table --no-fairness --probe-bounds --no-symmetry --reduce=infer',
+  ],
   ['verify', historyOptions, '--map start=t0 --initial false --fail cas=observed --fail add=observed --time 5ms --memory 2k --no-stream'],
 ])('the option table of %s', (_, table, line) => {
   it('has the keys under which Commander stores the values', () => {

@@ -28,6 +28,8 @@ export interface OptionRow<T> {
   readonly help: string
   /** The help of the `--no-` form, for a switch that has both forms. */
   readonly negation?: string
+  /** The help of each value that a switch also takes, as in `--reduce=infer`. Only this form leaves the next argument alone. */
+  readonly variants?: Readonly<Record<string, string>>
   /** The default, which reproducing commands omit, and its text in the help. */
   readonly default?: readonly [value: T, text: string]
 }
@@ -56,7 +58,7 @@ export function listRows<Flags>(table: OptionTable<Flags>): [name: keyof Flags &
 }
 
 export function addOptions<Flags>(command: Commander, table: OptionTable<Flags>): Commander {
-  for (const [name, { flag, value, group, help, negation, default: fallback }] of listRows(table)) {
+  for (const [name, { flag, value, group, help, negation, variants = {}, default: fallback }] of listRows(table)) {
     const option = new Option(flag, help).helpGroup(group)
     if (value?.choices) option.choices(value.choices)
     if (value?.parse) option.argParser(value.parse)
@@ -65,6 +67,10 @@ export function addOptions<Flags>(command: Commander, table: OptionTable<Flags>)
       // Commander replaces a parsed `null` with an empty string.
       if (value?.parse?.(given, undefined) === null) command.setOptionValueWithSource(name, null, 'cli')
     })
+    for (const [variant, text] of Object.entries(variants))
+      command.addOption(
+        Object.assign(new Option(`${flag}=${variant}`, text).preset(variant).helpGroup(group), { attributeName: () => name }),
+      )
     if (negation !== undefined) command.addOption(new Option(negate(flag), negation).helpGroup(group))
   }
   return command
@@ -75,10 +81,11 @@ export function formatOptions<Flags>(
   table: OptionTable<Flags>,
   flags: { readonly [Name in keyof Flags]?: Flags[Name] | undefined },
 ): CommandOption[] {
-  const options = listRows(table).flatMap(([name, { flag, value, negation, default: fallback }]): CommandOption[] => {
+  const options = listRows(table).flatMap(([name, { flag, value, negation, variants, default: fallback }]): CommandOption[] => {
     const [given, long = flag] = [flags[name], flag.split(' ')[0]]
     if (given === undefined || given === fallback?.[0]) return []
     if (value?.format) return [value.format(given)].flat().map((one) => [long, one])
+    if (variants !== undefined && typeof given === 'string') return [[`${flag}=${given}`, true]]
     if (given === false && negation !== undefined) return [[negate(flag), true]]
     return [[long, flag.startsWith('--no-') ? !given : (given as CommandOption[1])]]
   })

@@ -520,3 +520,10 @@ it('a missing module is reported as a broken installation, not as an internal er
   expect(reportError(Object.assign(new Error('no zod'), { code: 'ERR_MODULE_NOT_FOUND' }), io)).toBe(70)
   expect(written.join('')).toMatch(/^error: counterpoint cannot be loaded; reinstall it: Error: no zod\n/)
 })
+
+it('--reduce=infer minimizes a counterexample, does not call it shortest, and leaves the next argument alone', async () => {
+  const line = 'check --reduce=infer raft --bug vote-not-persisted --no-boundary --property electionSafety'
+  const { status, stdout } = await runCli(line.split(' '))
+  expect(status).toBe(1)
+  expect(stdout).toMatch(/minimized: .*a shorter one may exist.*reproduce: .* --reduce=infer/s)
+})

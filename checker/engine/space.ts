@@ -20,6 +20,20 @@ import type { TransitionGroup } from './successors.ts'
 /** The ID reported for a state that the boundary prunes. */
 export const outside = -1
 
+/** A reduction that removes messages from successors and omits some of them, on the strength of what the search has seen so far. */
+export interface SuccessorFilter {
+  /** Announces the state whose successors follow. */
+  enter(state: Int32Array): void
+  /** Removes messages from a successor in place, and returns whether there were any. */
+  discard(state: Int32Array): boolean
+  /** Returns `id` if a state that has not been visited must be stored under that ID, and otherwise the ID of the state that stands for it. */
+  admit(state: Int32Array, id: number): number
+  /** Returns whether a successor may have become the stored state. */
+  leadsTo(successor: Int32Array, stored: Int32Array): boolean
+  /** Returns the value IDs that a slot had when messages were removed from it. */
+  listFilteredValues(slot: number): number[]
+}
+
 export class Space {
   readonly machine: Machine
   table: VisitedSet
@@ -45,6 +59,10 @@ export class Space {
   readonly taken: Float64Array
   /** The actions of which a counted transition has led to a different state, inside or outside the boundary. */
   readonly effective: ActionSet
+  /** The filter through which the stored states have passed, if there is one. */
+  filter: SuccessorFilter | null = null
+  /** Whether `expand` applies the filter. Its results change as the search goes on, so traces are built without it. */
+  isFiltering = false
   #words: Int32Array
   #next: Int32Array
   readonly #scratch: Int32Array
@@ -90,7 +108,10 @@ export class Space {
   addUnchecked(state: ArrayLike<number>): number {
     this.#widenIfNeeded()
     this.table.layout.pack(state, this.#words)
-    return this.table.put(this.#words)
+    const { size } = this.table
+    const id = this.table.put(this.#words)
+    if (this.table.size > size) this.filter?.admit(Int32Array.from(state), id)
+    return id
   }
 
   /** Returns whether a state has been visited. */
@@ -115,6 +136,7 @@ export class Space {
     this.#current = id
     this.table.get(id, this.#words)
     this.table.layout.unpack(this.#words, this.values)
+    if (this.isFiltering) this.filter?.enter(this.values)
   }
 
   /** Returns the value IDs of a visited state, in a buffer that the next `peek` or `expand` overwrites. */
@@ -138,6 +160,11 @@ export class Space {
     return found
   }
 
+  /** Returns whether a successor is the stored state, or may have become it by passing through the filter. */
+  leadsTo(successor: Int32Array, stored: Int32Array): boolean {
+    return this.filter?.leadsTo(successor, stored) ?? successor.every((value, slot) => value === stored[slot])
+  }
+
   /**
    * Returns the first action instance that leads from `parent` to `child`, and makes `parent` the current state. It compares states, not
    * IDs: not every visited set can look up IDs, and one that canonicalizes gives the same ID to different states.
@@ -146,7 +173,7 @@ export class Space {
     const target = this.peek(child).slice()
     let found = -1
     this.visitSteps(parent, (instance, after) => {
-      if (found < 0 && after.every((value, slot) => value === target[slot])) found = instance
+      if (found < 0 && this.leadsTo(after, target)) found = instance
     })
     if (found < 0) throw cacheMismatchError(nameModelFunction('the successors of a state', this.machine.program))
     return found
@@ -344,7 +371,7 @@ export class Space {
       if (value > mask) return -1
       next[word] = ((next[word] as number) & ~(mask << shift)) | (value << shift)
     }
-    if (this.machine.obsolete !== null && !this.#discardObsolete()) return -1
+    if ((this.machine.obsolete !== null || (this.isFiltering && !this.#isCurrent())) && !this.#discardObsolete()) return -1
     return this.machine.values.fresh && this.table.hasRoom?.() === false ? -1 : at
   }
 
@@ -352,7 +379,9 @@ export class Space {
   #discardObsolete(): boolean {
     const { layout } = this.table
     layout.unpack(this.#next, this.#scratch)
-    if (!this.machine.obsolete?.discard(this.#scratch)) return true
+    const isDeclared = this.machine.obsolete?.discard(this.#scratch)
+    const isInferred = this.isFiltering && this.filter?.discard(this.#scratch)
+    if (!isDeclared && !isInferred) return true
     if (!layout.canPack(this.#scratch)) return false
     layout.pack(this.#scratch, this.#next)
     return true
@@ -370,7 +399,16 @@ export class Space {
         return this.#countPruned()
       }
     }
-    return this.table.put(this.#next)
+    return this.isFiltering ? this.#addUnlessCovered(this.filter as SuccessorFilter) : this.table.put(this.#next)
+  }
+
+  #addUnlessCovered(filter: SuccessorFilter): number {
+    const { table } = this
+    const visitedId = table.find(this.#next)
+    if (visitedId >= 0) return visitedId
+    table.layout.unpack(this.#next, this.#scratch)
+    const id = filter.admit(this.#scratch, table.size)
+    return id < table.size ? id : table.put(this.#next)
   }
 
   #countPruned(): number {

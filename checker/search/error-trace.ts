@@ -59,7 +59,7 @@ export function* attachErrorTrace(
     if (states === null) return
     const all = next === undefined ? states : [...states, next]
     // Step properties are also evaluated on stuttering steps, which no action takes.
-    const instances = all.slice(1).flatMap((after, i) => findInstance(machine, all[i] as Int32Array, after) ?? [])
+    const instances = all.slice(1).flatMap((after, i) => findInstance(search, all[i] as Int32Array, after) ?? [])
     if (instances.length < states.length - 1) return
     setErrorTrace(error, search, {
       ...traceHeaderOf(machine.program),
@@ -125,7 +125,7 @@ function* findPath(search: Search, target: Int32Array, level?: UnfinishedLevel):
   const timer = new ProgressTimer(search.limits.clock)
   for (const state of queue.states) {
     for (const { after } of listSuccessors(space.machine, space.peek(state).slice())) {
-      if (isSameState(after, target)) return [...pathTo(state, queue.parentOf), target]
+      if (space.leadsTo(after, target)) return [...pathTo(state, queue.parentOf), target]
       queue.add(after, state)
     }
     if (!timer.due()) continue
@@ -176,8 +176,8 @@ function createRevisitQueue({ space, initial, limits }: Search): CandidateQueue 
   return { states: listStates(), parentOf: (state) => parents[state] as number, add }
 }
 
-function findInstance(machine: Machine, before: Int32Array, target: Int32Array): number | undefined {
-  return listSuccessors(machine, before).find(({ after }) => isSameState(after, target))?.instance
+function findInstance({ space }: Search, before: Int32Array, target: Int32Array): number | undefined {
+  return listSuccessors(space.machine, before).find(({ after }) => space.leadsTo(after, target))?.instance
 }
 
 /** Lists the successors of a state in the model's order, without those of actions that throw. */

@@ -60,10 +60,18 @@ export class NetworkWatch {
   /**
    * Returns the member `reduce` of the result, if it has one.
    * @param reason why the plan declined the reduction, or `null` if it did not
+   * @param notInferred likewise for the inference of obsolete messages
    */
-  describeReduction(reason: string | null, result: Pick<CheckResult, 'limit' | 'violations' | 'levels'>): Pick<CheckResult, 'reduce'> {
+  describeReduction(
+    reason: string | null,
+    notInferred: string | null,
+    result: Pick<CheckResult, 'limit' | 'violations' | 'levels'>,
+  ): Pick<CheckResult, 'reduce'> {
     if (reason !== null) return { reduce: { status: 'declined', reason } }
-    if (this.#plan === 'applied') return { reduce: { status: 'applied' } }
+    if (this.#plan === 'applied')
+      return {
+        reduce: { status: 'applied', ...(this.#search.inference && { isInferred: true }), ...(notInferred !== null && { notInferred }) },
+      }
     if (result.limit === null || result.violations.length > 0) return {}
     // The last level has not been expanded, and the one before it only in part.
     const expanded = result.levels.slice(0, -2).reduce((sum, states) => sum + states, 0)

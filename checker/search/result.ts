@@ -34,6 +34,8 @@ export interface Progress {
   readonly isProbing?: true
   /** Whether a sample of the states has shown that the search would gain from the option `reduce`. */
   readonly suggestsReduce?: true
+  /** The progress of a second search that infers obsolete messages. It is absent unless the default search has started one. */
+  readonly proof?: CheckResult['proof']
 }
 
 /** The verdict on one property of a check. */
@@ -154,9 +156,18 @@ export interface CheckResult extends SharedCheckResult {
   /**
    * What became of the option `reduce`. If it was `applied`, the counts cover only the states that are reached without the skipped steps,
    * each of which counts as a self-loop. If the options or the model requested it in vain, it was `declined`. It is `suggested` if a limit
-   * ended a search that would gain from it. Otherwise this member is absent.
+   * ended a search that would gain from it. Otherwise this member is absent. With `isInferred`, the search has also discarded the messages
+   * that it inferred to be obsolete, and skipped covered states, so its `levels` are not distances and its traces need not be shortest.
+   * If `infer` was requested in vain, `notInferred` is the reason.
    */
-  readonly reduce?: { readonly status: 'applied' | 'suggested' } | { readonly status: 'declined'; readonly reason: string }
+  readonly reduce?:
+    | { readonly status: 'applied' | 'suggested'; readonly isInferred?: true; readonly notInferred?: string }
+    | { readonly status: 'declined'; readonly reason: string }
+  /**
+   * The search with `reduce: 'infer'` that the default search has made beside its own, if that has not decided the whole check: its number of
+   * states, and the properties that it has proved. No other count includes it.
+   */
+  readonly proof?: { readonly distinct: number; readonly proved: readonly string[] }
   /** The name of the VIEW by which states were compared, or `null` if whole states were compared. */
   readonly alikeBy: string | null
   /** Initial states plus one per successor produced, repetitions and self-loops included. */
@@ -247,6 +258,11 @@ export interface CheckResult extends SharedCheckResult {
 /** Whether a check has succeeded: it holds, or its sample is accepted. */
 export function isSuccess({ verdict, sample }: Pick<CheckResult, 'verdict' | 'sample'>): boolean {
   return verdict === 'holds' || sample?.isAccepted === true
+}
+
+/** Returns whether the counts and traces of a check are those of a search that has inferred obsolete messages. */
+export function isInferred({ reduce }: Pick<CheckResult, 'reduce'>): boolean {
+  return reduce?.status === 'applied' && reduce.isInferred === true
 }
 
 /** Returns the number of states covered, counting every member of each orbit. */

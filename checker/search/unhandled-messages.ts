@@ -79,9 +79,9 @@ export class UnhandledMessages {
     return findKinds(new Array(values.sizeOf(slot)).keys()).length === 0 ? [] : findKinds(this.#listStoredValues(slots))
   }
 
-  /** Returns the value IDs that these slots have in the visited states. */
+  /** Returns the value IDs that these slots have in the visited states, or had before the filter of the search discarded a message. */
   #listStoredValues(slots: readonly number[]): Set<number> {
-    const ids = new Set<number>()
+    const ids = new Set(slots.flatMap((slot) => this.#space.filter?.listFilteredValues(slot) ?? []))
     for (let id = 0; id < this.#space.table.size; id++) {
       const state = this.#space.peek(id)
       for (const slot of slots) ids.add(state[slot] as number)

@@ -1,5 +1,6 @@
 /** Expands the front of a breadth-first search with the fastest `Expander` that applies, and owns the storage of the states that it finds. */
 import { throwIfHalted } from '../../core/halt.ts'
+import type { Expander } from '../engine/expander.ts'
 import { type Search, StateIntArray } from '../search/search.ts'
 import { ThreadExpander } from '../threads/thread-expander.ts'
 import { limitWorkers } from '../wasm/worker-pool.ts'
@@ -7,6 +8,7 @@ import { CallCounter } from './call-counter.ts'
 import { Checkpointer } from './checkpointer.ts'
 import { JavaScriptExpander, TieredExpander } from './expanders.ts'
 import type { Frontier } from './frontier.ts'
+import { InferringExpander } from './inferring-expander.ts'
 import { StoragePolicy } from './storage-policy.ts'
 
 /** The workers of WebAssembly count as used only if they have shared at least this part of the states. */
@@ -23,7 +25,7 @@ export class BatchExpander {
   readonly #earlier: { readonly generated: number; readonly terminal: number }
   readonly #local: JavaScriptExpander
   readonly #threaded: ThreadExpander | undefined
-  readonly #tiered: TieredExpander
+  readonly #tiered: Expander
 
   constructor(search: Search, frontier: Frontier) {
     const { space, findings, limits, caches, journal, workers = 1, startThread: start } = search
@@ -43,7 +45,9 @@ export class BatchExpander {
     const mayDispatch = (): boolean => this.counted.isExtrapolating
     if (start && threadsMax > 0)
       this.#threaded = new ThreadExpander(search, { local: this.#local, parents, currentDepth, mayDispatch, start, threadsMax })
-    this.#tiered = new TieredExpander(search, this.storage, this.#threaded ?? this.#local, parents)
+    this.#tiered = search.inference
+      ? new InferringExpander(search, search.inference, this.#local)
+      : new TieredExpander(search, this.storage, this.#threaded ?? this.#local, parents)
   }
 
   get generated(): number {

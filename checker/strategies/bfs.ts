@@ -27,7 +27,9 @@ export function* bfs(search: Search, companion: Companion | null = null): Search
   } catch (error) {
     if (!isHalting() && !isOutOfMemory(error)) {
       storage.stopCompiled()
-      yield* attachErrorTrace(error, search, { strategy: 'bfs', seed: null }, { parents, from: frontier.head, to: frontier.levelEnd })
+      // A search that infers obsolete messages also expands earlier states again.
+      const from = search.inference === undefined ? frontier.head : 0
+      yield* attachErrorTrace(error, search, { strategy: 'bfs', seed: null }, { parents, from, to: frontier.levelEnd })
       throw error
     }
     supervisor.limit = recoverLimit(error)

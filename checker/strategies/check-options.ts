@@ -51,8 +51,12 @@ export interface CheckOptions extends ProgramOptions, Omit<SharedCheckOptions, '
    * Whether to skip the steps that only remove a message from an unordered network: `drop`, and deliveries that change nothing else. This
    * leaves far fewer states, and changes no verdict and no length of a shortest trace. Where it would be unsound, the check runs without it
    * and warns. The default is the model's `reduceByDefault`, which never causes a warning.
+   *
+   * `infer` also discards the messages that no handler will ever act on, and skips a state if a stored one differs only by more messages.
+   * That can leave a hundredth of the states, but each costs more, and traces need not be shortest. Unless this option or `strategy` is given,
+   * a very large search tries `infer` by itself.
    */
-  readonly reduce?: boolean
+  readonly reduce?: boolean | 'infer'
   /**
    * Whether a check that holds also searches beyond its bounds: with the constants of the model's known bugs, outside the `boundary`,
    * and with the constants marked `isBound` raised. A violation there is a warning, and changes neither the verdict nor the counts. False
@@ -98,6 +102,7 @@ export const checkOptionRules: OptionRules<CheckOptions> = {
   ...(Object.fromEntries(checkOptionNames.map((name) => [name, true])) as OptionRules<CheckOptions>),
   ...sharedOptionRules,
   requireExhaustive: booleanRule,
+  reduce: { expected: "true, false or 'infer'", fits: (value) => typeof value !== 'string' || value === 'infer' },
   // Released versions accept a numeric string.
   timeMs: { ...sharedOptionRules.timeMs, fits: (value) => Number(value) > 0 },
 }

@@ -19,6 +19,8 @@ export interface SearchPosition {
    * threads. For the same reason, the calls of a large search without a cache are extrapolated from its start.
    */
   readonly counted: Readonly<Pick<CallCounter, 'calls' | 'recentCalls' | 'states'>>
+  /** The work that another search of the same check has done, which earns walks too. */
+  readonly otherWork?: number
   /** Whether the search also looks for lassos among its states. */
   readonly hasLiveness: boolean
   /** Whether the search has reached its limit on states or depth. */
@@ -43,7 +45,7 @@ export interface Companion {
    * Ends the second search, and returns its statistics.
    * @param addsWitnesses whether to add the witnesses that the first search lacks to its findings
    */
-  close(addsWitnesses: boolean): Pick<Exploration, 'swarm' | 'seemsFinite' | 'growing'>
+  close(addsWitnesses: boolean): Pick<Exploration, 'swarm' | 'seemsFinite' | 'growing' | 'proof'>
 }
 
 /** A request for the walks from number `first` on, until they have done this much work. */

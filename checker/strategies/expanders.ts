@@ -56,6 +56,22 @@ export class JavaScriptExpander implements Expander {
     return 1
   }
 
+  /** Adds the successors that a state has gained since it was expanded, because the filter of the space has changed. */
+  expandAgain(from: number): void {
+    const search = this.#search
+    const { space } = search
+    const [firstNew, { prunedCount }] = [space.table.size, space]
+    space.load(from)
+    try {
+      space.expand(false, false)
+      search.reduction?.checkExpanded()
+    } finally {
+      space.prunedCount = prunedCount
+      for (let state = firstNew; state < space.table.size; state++) this.#parents.set(state, from)
+    }
+    for (let state = firstNew; state < space.table.size; state++) this.#discover(state, from, this.#currentDepth() + 1)
+  }
+
   #discover(state: number, parent: number, depth: number): void {
     const { space, checker, findings } = this.#search
     this.#parents.set(state, parent)

@@ -8,8 +8,8 @@ export function deriveSchemas<Flags>(table: OptionTable<Flags>): Record<keyof Fl
   return Object.fromEntries(listRows(table).map(([name, row]) => [name, schemaOf(row)])) as Record<keyof Flags, z.ZodType>
 }
 
-function schemaOf({ value }: OptionRow<unknown>): z.ZodType {
-  if (value === undefined) return z.boolean()
+function schemaOf({ value, variants }: OptionRow<unknown>): z.ZodType {
+  if (value === undefined) return variants === undefined ? z.boolean() : z.boolean().or(z.enum(Object.keys(variants)))
   return value.choices ? z.enum(value.choices) : { string: z.string(), number: z.number(), json: z.json() }[value.type]
 }
 

@@ -18,7 +18,7 @@ export interface ProgressLine {
 const redrawMs = 100
 /** A search that ends sooner than this needs no advice. */
 const adviceMs = 3000
-const reduceAdvice = 'many steps only remove a message; --reduce skips them, and gives the same verdicts with fewer states'
+const reduceAdvice = 'many messages are ignored; --reduce=infer discards them, and gives the same verdicts with far fewer states'
 
 /**
  * @param now a monotonic clock in milliseconds
@@ -84,7 +84,12 @@ export function progressText(progress: Progress, isWalking = false): string {
   const left = frontier > unlimitedWalks / 2 ? '' : `, ${isWalking ? 'walks left' : 'frontier'} ${formatCount(frontier)}`
   const walked = walks ? ` and ${plural(walks, 'walk')}` : ''
   const budget = budgetSpent === undefined ? '' : `${percent}% of the sample: `
-  return `${budget}${formatCount(distinct)}${all} states${rate}${walked}${grown}, ${formatCount(generated)} generated${left}, up to ${formatSteps(depth)}, ${formatSeconds(seconds)}, ${formatBytes(memoryBytes)}`
+  return `${budget}${describeProof(progress)}${formatCount(distinct)}${all} states${rate}${walked}${grown}, ${formatCount(generated)} generated${left}, up to ${formatSteps(depth)}, ${formatSeconds(seconds)}, ${formatBytes(memoryBytes)}`
+}
+
+function describeProof({ proof }: Progress): string {
+  if (proof === undefined) return ''
+  return proof.proved.length > 0 ? `proved ${proof.proved.join(', ')}; ` : `proof at ${formatCount(proof.distinct)} states; `
 }
 
 /** Formats an estimate, rounded up to two significant digits. */

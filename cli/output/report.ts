@@ -1,7 +1,7 @@
 /** The text report of a check: the verdict, the counterexamples, the summary, and the follow-up commands. */
 
 import type { CheckResult, Model, Program, Trace } from '../../checker/index.ts'
-import { listProbeFindings, programOptionNames, reportedFindings } from '../../checker/internal.ts'
+import { isInferred, listProbeFindings, programOptionNames, reportedFindings } from '../../checker/internal.ts'
 import { pick } from '../../core/collections.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { visible } from '../../core/text/text.ts'
@@ -95,8 +95,9 @@ function suggestPresets({ verdict, witness }: CheckResult, { model }: Program, r
 }
 
 /** Warns the user of the default strategy, who may expect a shortest trace. */
-function describeOrigin({ strategy }: CheckResult, trace: Trace): string {
-  return strategy === 'bfs' && trace.strategy === 'swarm' ? 'a random walk found this trace, so a shorter one may exist\n' : ''
+function describeOrigin(result: CheckResult, trace: Trace): string {
+  if (result.strategy === 'bfs' && trace.strategy === 'swarm') return 'a random walk found this trace, so a shorter one may exist\n'
+  return isInferred(result) ? 'a reduced search found this trace, so a shorter one may exist\n' : ''
 }
 
 function minimalNote(minimal: boolean | null): string {

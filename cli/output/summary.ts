@@ -8,6 +8,7 @@ import {
   describeProbeCoverage,
   doesNotHold,
   formatConstants,
+  isInferred,
   isPlaceholder,
   isSearchSlot,
   isWalkStrategy,
@@ -265,7 +266,7 @@ function qualifierLines(result: CheckResult, program: Program, stopped: boolean)
   // Otherwise, the overall verdict names the limit.
   if (limit !== null && (result.verdict !== 'inconclusive' || result.reason !== null)) lines.push(limitReasons[limit](result))
   if (result.alikeBy !== null) lines.push(`states are deduplicated by ${result.alikeBy}; only the first with each value is explored`)
-  if (limit !== null && limit !== 'depth' && strategy === 'bfs' && levels.length > 1)
+  if (limit !== null && limit !== 'depth' && strategy === 'bfs' && levels.length > 1 && !isInferred(result))
     lines.push(`all states within ${formatSteps(levels.length - 1)} were explored`)
   if (result.swarm !== undefined && stopped) {
     const { walks, steps, longest } = result.swarm
@@ -274,7 +275,9 @@ function qualifierLines(result: CheckResult, program: Program, stopped: boolean)
     lines.push(isFinder ? `${extent}, and found the ${finding}` : limit === null ? extent : `${extent}, and found no ${finding}`)
   }
   if (result.fewerWorkers !== undefined) lines.push(`${plural(result.workers, 'worker')} used: ${result.fewerWorkers}`)
-  if (result.reduce?.status === 'applied') lines.push('steps that only remove a message were skipped (--reduce)')
+  if (result.proof !== undefined) lines.push(describeProof(result.proof, result))
+  if (isInferred(result)) lines.push('messages that no handler will act on were discarded, and covered states skipped (--reduce=infer)')
+  else if (result.reduce?.status === 'applied') lines.push('steps that only remove a message were skipped (--reduce)')
   if (program.model.spec.done === undefined && terminal > 0) {
     const why = program.tlc === null ? 'the model declares no `done`' : 'the configuration disables the check'
     lines.push(`${plural(terminal, 'terminal state')}, not checked for deadlock: ${why}`)
@@ -290,11 +293,20 @@ function qualifierLines(result: CheckResult, program: Program, stopped: boolean)
   return lines.map((line) => [span(line)])
 }
 
-function shapeLines({ symmetry, reduce, levels, terminal }: CheckResult, { model }: Program): StyledText[] {
+function describeProof({ distinct, proved }: NonNullable<CheckResult['proof']>, { properties }: CheckResult): string {
+  const search = `a second search, which infers obsolete messages, explored ${plural(distinct, 'state')}`
+  if (proved.length === 0) return `${search}, and did not finish`
+  const open = Object.keys(properties).filter((name) => properties[name]?.verdict === 'inconclusive')
+  return `${search}, and proved ${proved.join(', ')}${open.length === 0 ? '' : `; it cannot decide ${open.join(', ')}`}`
+}
+
+function shapeLines(result: CheckResult, { model }: Program): StyledText[] {
+  const { symmetry, reduce, levels, terminal } = result
   const lines: string[] = []
   if (symmetry !== null) lines.push('all other counts include only one representative state per orbit')
   if (reduce?.status === 'declined') lines.push(`not reduced: ${reduce.reason}`)
-  if (levels.length > 0) lines.push(`new ${symmetry === null ? 'states' : 'orbits'} after 0, 1, ... steps: ${levelsText(levels)}`)
+  if (levels.length > 0 && !isInferred(result))
+    lines.push(`new ${symmetry === null ? 'states' : 'orbits'} after 0, 1, ... steps: ${levelsText(levels)}`)
   if (model.spec.done !== undefined) lines.push(plural(terminal, 'terminal state'))
   return lines.map((line) => [span(line)])
 }

@@ -13,8 +13,9 @@ export function suggestAfterLimit(result: CheckResult, { model, constants }: Pro
   if (!isUnfinished || isWalkStrategy(result.strategy) || request.driver !== undefined) return []
   const { maxStates: _states, time: _time, timeMs: _timeMs, requireExhaustive: _required, ...unlimited } = request
   const canUseSymmetry = result.symmetry === null && result.unreduced === null && request.symmetry !== false
+  const canInfer = request.strategy !== 'dfs' && request.maxDepth === undefined
   const reductions = {
-    ...(result.reduce?.status === 'suggested' && { reduce: true }),
+    ...(result.reduce?.status === 'suggested' && { reduce: canInfer ? ('infer' as const) : true }),
     ...(canUseSymmetry && isAccepted(model, { ...unlimited, symmetry: true }) && { symmetry: true }),
   }
   const reduced = { ...unlimited, ...reductions }

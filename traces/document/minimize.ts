@@ -16,7 +16,7 @@ import {
   UserError,
   type Violation,
 } from '../../checker/index.ts'
-import { reportedFindings } from '../../checker/internal.ts'
+import { isInferred, reportedFindings } from '../../checker/internal.ts'
 import { uniqBy } from '../../core/collections.ts'
 import { finish } from '../../core/generators.ts'
 import { invariant } from '../../core/invariant.ts'
@@ -67,9 +67,9 @@ export function* minimizingResult(model: Model, result: CheckResult): Generator<
   return (yield* minimizeFindings(model, result, Number.POSITIVE_INFINITY)).result
 }
 
-/** Returns whether a search other than breadth-first search has found one of the reported traces. */
+/** Returns whether one of the reported traces need not be shortest. */
 export function needsMinimization(result: CheckResult): boolean {
-  return reportedFindings(result).some(({ trace }) => trace.strategy !== 'bfs')
+  return reportedFindings(result).some(({ trace }) => trace.strategy !== 'bfs' || isInferred(result))
 }
 
 /** Like `minimizingResult`, but gives each trace a budget of `maxWork` interpreted steps. */

@@ -32,10 +32,11 @@ export class ProcessKeys {
   readonly #processes: ReadonlyMap<number, Process>
   #classCount = 0
 
-  constructor(transpositions: Transpositions, values: SlotValues) {
+  /** @param ignored slots that do not affect the keys. Every permutation must map them to each other. */
+  constructor(transpositions: Transpositions, values: SlotValues, ignored: readonly number[] = []) {
     this.#transpositions = transpositions
     this.#values = values
-    const slots = [...values.familyOf.keys()]
+    const slots = [...values.familyOf.keys()].filter((slot) => !ignored.includes(slot))
     const moves = (id: number, other: number, slot: number): boolean => transpositions.of(id, other).slots[slot] !== slot
     this.#processes = new Map(
       transpositions.symmetry.ids.flatMap((ids) => {

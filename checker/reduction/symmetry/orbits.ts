@@ -40,10 +40,11 @@ export class OrbitCanonicalizer implements Canonicalizer {
   #leastCount = 0
   #tried = 0
 
-  constructor(exchanges: Transpositions, values: SlotValues, layout: StateLayout) {
+  /** @param minorSlots the slots that only break ties between the orders of processes */
+  constructor(exchanges: Transpositions, values: SlotValues, layout: StateLayout, minorSlots: readonly number[] = []) {
     this.layout = layout
     this.#exchanges = exchanges
-    this.#keys = new ProcessKeys(exchanges, values)
+    this.#keys = new ProcessKeys(exchanges, values, minorSlots)
     const slots = values.familyOf.length
     this.#positions = exchanges.symmetry.ids.flatMap((ids) => {
       const among = ids.map((one, i) => ids.map((other, j) => (i < j ? exchanges.of(one, other) : null)))

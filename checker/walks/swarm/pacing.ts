@@ -29,13 +29,13 @@ const lastingLevels = 4
 const slowestDecline = 0.97
 
 /** Returns the work of a search so far, or until it has found `total` states if WebAssembly finds the rest. */
-export function estimateWork({ progress, counted, hasLiveness }: SearchPosition, total: number = progress.distinct): number {
+export function estimateWork({ progress, counted, hasLiveness, otherWork = 0 }: SearchPosition, total: number = progress.distinct): number {
   const { distinct, generated, earlier = 0 } = progress
   const states = total - earlier
   // On users' protocols, the misses of the transition cache grow with about the square root of the states.
   const laterCalls = (counted.recentCalls * (Math.sqrt(states / Math.max(1, counted.states)) - 1)) / (1 - Math.SQRT1_2)
   const generating = (generated / distinct) * (costs.interpreted * counted.states + costs.compiled * (states - counted.states))
-  return costs.call * (counted.calls + laterCalls) + generating + states * (costs.stored + (hasLiveness ? costs.liveness : 0))
+  return otherWork + costs.call * (counted.calls + laterCalls) + generating + states * (costs.stored + (hasLiveness ? costs.liveness : 0))
 }
 
 /**
@@ -47,11 +47,15 @@ export function chooseShare(position: SearchPosition, levelsMax: number): number
   const { levels, counted, progress } = position
   const { distinct, earlier = 0 } = progress
   const least = distinct > longSearchStates && keepsGrowing(levels) ? 1 : leastShare
-  // One uneven level can multiply a projection by a hundred.
-  const total = Math.max(distinct, Math.min(projectStates(levels, levelsMax), projectStates(levels.slice(0, -1), levelsMax)))
+  const total = projectTotal(position, levelsMax)
   const isInterpreted = counted.states >= Math.max(warmUpStates, distinct - earlier)
   const factor = isInterpreted ? total / distinct : estimateWork(position, total) / estimateWork(position)
   return Math.max(least, Math.min(greatestShare, projectedShare * factor))
+}
+
+/** Returns the smaller of the projections from the last two levels, since one uneven level can multiply a projection by a hundred. */
+export function projectTotal({ levels, progress }: SearchPosition, levelsMax: number = Number.POSITIVE_INFINITY): number {
+  return Math.max(progress.distinct, Math.min(projectStates(levels, levelsMax), projectStates(levels.slice(0, -1), levelsMax)))
 }
 
 /** Returns whether the levels grow, and will still do so after `lastingLevels` more if their growth falls as it has lately. */
