@@ -3,6 +3,7 @@
  * All times include start-up. The parts are:
  *
  * - `bugs`: the time until the default search reports each model's bug, with a limit of a minute.
+ * - `proofs`: the time until the default search has proved a fix, at constants at which it finds the bug.
  * - `walks`: the speed of swarm walks on the correct models, relative to `simulate`.
  * - `rates`: the states per second of breadth-first search on the correct models, relative to the built release in the folder `RELEASE`.
  * - `overhead`: the CPU time of complete default searches, relative to `bfs`.
@@ -15,6 +16,7 @@ import { parseArgs } from 'node:util'
 import type { CheckResult, Verdict } from 'counterpoint'
 import { buildSync } from 'esbuild'
 import { deepModelNames } from './deep/names.ts'
+import { provedScopes } from './deep/proofs.ts'
 import { type CheckUsage, measurePackagedCheck } from './packaged-check.ts'
 import { formatCount, printMarkdownTable } from './table.ts'
 
@@ -92,6 +94,16 @@ async function measureBug(subject: Subject): Promise<string[]> {
   return [subject.name, cpuSeconds.toFixed(1), wallSeconds.toFixed(1), String(traceSteps), String(completeSteps)]
 }
 
+async function measureProof(subject: Subject): Promise<string[]> {
+  await measureCheck(subject, ['--bug', 'b'], ['violated'])
+  const { result, cpuSeconds, wallSeconds } = await measureCheck(subject, ['--no-probe-bounds'], ['holds'])
+  return [formatSubject(subject), formatCount(result.distinct), cpuSeconds.toFixed(1), wallSeconds.toFixed(1)]
+}
+
+function formatSubject({ name, constants = {}, flags = [] }: Subject): string {
+  return [name, ...Object.entries(constants).map(([constant, value]) => `${constant}=${value}`), ...flags].join(' ')
+}
+
 async function measureWalks(subject: Subject): Promise<string[]> {
   const limits = smoke ? ['--walks', '10'] : ['--walks', '1000000000', '--time', '5s']
   const measureRate = async (strategy: string): Promise<number> => {
@@ -118,14 +130,13 @@ async function measureStateRates(subject: Subject): Promise<string[]> {
 }
 
 async function measureOverhead(subject: Subject): Promise<string[]> {
-  const { name, constants = {}, flags = [] } = subject
+  const { name } = subject
   const own = await measureCheck(subject, ['--no-probe-bounds'], ['holds'])
   const bfs = await measureCheck(subject, ['--no-probe-bounds', '--strategy', 'bfs'], ['holds'])
   const { distinct, swarm } = own.result
   if (distinct !== bfs.result.distinct) throw new Error(`${name}: found ${distinct} states, but bfs found ${bfs.result.distinct}`)
-  const title = [name, ...Object.entries(constants).map(([constant, value]) => `${constant}=${value}`), ...flags].join(' ')
   const times = [own.cpuSeconds, bfs.cpuSeconds, own.cpuSeconds / bfs.cpuSeconds].map((figure) => figure.toFixed(2))
-  return [title, formatCount(distinct), formatCount(swarm?.steps ?? 0), ...times]
+  return [formatSubject(subject), formatCount(distinct), formatCount(swarm?.steps ?? 0), ...times]
 }
 
 const parts: Readonly<Record<string, Part>> = {
@@ -134,6 +145,12 @@ const parts: Readonly<Record<string, Part>> = {
     subjects: smoke ? [{ name: 'chain-repair', constants: { writes: 1, reads: 1, crashes: 1 } }] : deepModels,
     jobs: Number(values.jobs),
     measureRow: measureBug,
+  },
+  proofs: {
+    header: ['model', 'states', 'CPU seconds', 'wall seconds'],
+    subjects: smoke ? [{ name: 'vr-numbers-only', constants: { views: 1, ops: 1, drops: 0 } }] : provedScopes,
+    jobs: 1,
+    measureRow: measureProof,
   },
   walks: {
     header: ['model', 'swarm, steps per CPU second', 'simulate', 'ratio'],

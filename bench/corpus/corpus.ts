@@ -2,10 +2,11 @@
 import { protocols } from '../../cluster/testing/protocols.ts'
 import { racePrograms } from '../../races/programs/testing/programs.ts'
 import { deepModelNames } from '../deep/names.ts'
+import { provedScopes } from '../deep/proofs.ts'
 import type { CorpusCase } from './case.ts'
 import { listLockCases, listObjectCases } from './object-cases.ts'
 import { listOperationsCases } from './operations-cases.ts'
-import { createModelCase, listClusterCases, listReplicaCases } from './protocol-cases.ts'
+import { createModelCase, createProofCase, listClusterCases, listReplicaCases } from './protocol-cases.ts'
 import { listRaceCases } from './race-cases.ts'
 import { raftCases } from './raft-cases.ts'
 import { designCases, editedModelCases } from './small-model-cases.ts'
@@ -35,4 +36,5 @@ export const corpus: readonly CorpusCase[] = [
   ...editedModelCases,
   ...designCases,
   ...deepModelNames.map(createModelCase),
+  ...provedScopes.map(createProofCase),
 ]

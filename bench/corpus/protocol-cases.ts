@@ -3,6 +3,7 @@ import { check, type Model } from 'counterpoint'
 import { ClusterError, type ClusterOptions, type ClusterProgramOptions, checkCluster } from 'counterpoint/cluster'
 import once from 'lodash/once.js'
 import type { TestProtocol } from '../../cluster/testing/protocols.ts'
+import type { ProvedScope } from '../deep/proofs.ts'
 import { type CorpusCase, seeds, unvaried } from './case.ts'
 import { formatInstallNote, type Untyped } from './releases.ts'
 
@@ -65,19 +66,40 @@ function countRuns(search: Promise<unknown>, isBug: (error: ClusterError) => boo
 
 /** Returns the case of a model of bench/deep, with the default seed. */
 export function createModelCase(name: string): CorpusCase {
-  const load = async (): Promise<Model> => Object.values(await import(`../deep/${name}.ts`))[0] as Model
   return {
     subject: name,
     entryPoint: 'check',
     variation: unvaried,
     isQuick: false,
     findBug: async () => {
-      const { verdict, generated, swarm } = await check(await load(), { bugs: ['b'], maxStates: modelStates.bug })
+      const { verdict, generated, swarm } = await check(await loadDeepModel(name), { bugs: ['b'], maxStates: modelStates.bug })
       return verdict === 'violated' ? generated + (swarm?.steps ?? 0) : null
     },
     passFix: async () => {
-      const { verdict } = await check(await load(), { maxStates: modelStates.fix })
+      const { verdict } = await check(await loadDeepModel(name), { maxStates: modelStates.fix })
       if (verdict === 'violated') throw new Error(`${name} is violated without its bug`)
     },
   }
+}
+
+/** Returns the case of a model of bench/deep at constants at which its fix must be proved, without more states than are recorded. */
+export function createProofCase({ name, constants, states }: ProvedScope): CorpusCase {
+  return {
+    subject: name,
+    entryPoint: 'check',
+    variation: 'proof',
+    isQuick: false,
+    findBug: async () => {
+      const { verdict, generated, swarm } = check(await loadDeepModel(name), { constants, bugs: ['b'] })
+      return verdict === 'violated' ? generated + (swarm?.steps ?? 0) : null
+    },
+    passFix: async () => {
+      const { verdict, distinct } = check(await loadDeepModel(name), { constants })
+      if (verdict !== 'holds' || distinct > states) throw new Error(`${name} is ${verdict} after ${distinct} states; ${states} proved it`)
+    },
+  }
+}
+
+async function loadDeepModel(name: string): Promise<Model> {
+  return Object.values(await import(`../deep/${name}.ts`))[0] as Model
 }
