@@ -9,11 +9,13 @@ import { listOperationsCases } from './operations-cases.ts'
 import { createModelCase, createProofCase, listClusterCases, listReplicaCases } from './protocol-cases.ts'
 import { listRaceCases } from './race-cases.ts'
 import { raftCases } from './raft-cases.ts'
+import { listReplayCases } from './replay-cases.ts'
 import { designCases, editedModelCases } from './small-model-cases.ts'
 import { handlers } from './subjects/handlers.ts'
 import { locks } from './subjects/locks.ts'
 import { objects } from './subjects/objects.ts'
 import { packages } from './subjects/packages.ts'
+import { replayed } from './subjects/replayed.ts'
 import { replicas } from './subjects/replicas.ts'
 import { reportedLocks, reportedObjects, reportedPrograms } from './subjects/reported.ts'
 import { reportedPackages } from './subjects/reported-packages.ts'
@@ -33,6 +35,7 @@ export const corpus: readonly CorpusCase[] = [
   ...Object.entries({ ...protocols, ...stores }).flatMap(([name, protocol]) => listClusterCases(name, protocol)),
   ...replicas.flatMap(listReplicaCases),
   ...raftCases,
+  ...replayed.flatMap(listReplayCases),
   ...editedModelCases,
   ...designCases,
   ...deepModelNames.map(createModelCase),
