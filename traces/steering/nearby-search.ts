@@ -14,6 +14,7 @@ import { RandomStream } from '../../core/random-stream.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import type { TraceDocument } from '../document/format.ts'
 import type { ClusterDescription } from './cluster-target.ts'
+import type { Opening, Rehearse } from './first-primary.ts'
 
 /** The part of a replay that depends on the trace's protocol. */
 export interface TraceGuide {
@@ -37,6 +38,8 @@ export interface TraceGuide {
   readonly omission?: string | undefined
   /** Whether the search ends with loose runs, which depart further from the trace. */
   readonly hasLooseRuns?: boolean
+  /** Present if the trace begins with a primary. Resolves with `undefined` if the nodes have none. */
+  readonly findOpening?: ((rehearse: Rehearse) => Promise<Opening | undefined>) | undefined
   /** Makes one run on started nodes. Resolves with `undefined` if the guide cannot tell how far they have followed the trace. */
   steer(
     steering: Steering,
@@ -44,6 +47,7 @@ export interface TraceGuide {
     search: ClusterSearch,
     random: RandomStream,
     isLoose: boolean,
+    opening: Opening | undefined,
   ): Promise<MissedStep | 'followed' | undefined>
 }
 
@@ -87,6 +91,9 @@ const looseFactor = 1.5
 const ordinaryShares = { programs: 0.03, others: 0.2 } as const
 /** The number of runs for which the search goes on looking for the trace's property, once it has seen another violation. */
 const runsAfterOtherViolation = 60
+/** The number of runs that share a seed, so that they repeat the election of one rehearsal. */
+const runsPerElection = 25
+const noPrimary = 'the trace begins with a primary, but no node accepted a write after the start; let start choose or elect one'
 const defaultNodes = 3
 
 export async function replayNearby(
@@ -181,6 +188,8 @@ async function searchNearTrace(
   let other: { readonly index: number; readonly plan: ClusterPlan } | undefined
   /** The latest step at which any run has first left the trace. */
   let furthest: MissedStep | undefined
+  /** The latest opening that has worked, and the seed of its rehearsal. */
+  let rehearsed: (Opening & { readonly seed: number }) | undefined
   let [runs, faithfulRuns, events] = [0, 0, 0]
   const hasBudget = (): boolean => runs < Math.min(maxRuns, (other?.index ?? maxRuns) + runsAfterOtherViolation) && events < maxEvents
   while (hasBudget() && !(runs > 0 && search.isOverdue)) {
@@ -188,9 +197,18 @@ async function searchNearTrace(
     const isLoose = factor * index >= maxRuns || factor * events >= maxEvents
     const random = new RandomStream(seed, index)
     const plan = { seed: random.below(2 ** 31), nodes: search.size, latencyMs, quietMs: 100 * latencyMs, steps: [], schedule: [], focus }
-    const { simulator } = await search.steerRun(index, plan, async (steering, run) => {
-      await steering.start()
-      const progress = await guide.steer(steering, run, search, random, isLoose)
+    const startRun: Rehearse = (policy) =>
+      search.steerRun(index, plan, async (steering, run) => {
+        await steering.start()
+        await policy(steering, run)
+      })
+    if (index === 0 || (rehearsed?.settleMs && index % runsPerElection === 0)) {
+      const opening = await guide.findOpening?.(startRun)
+      if (opening !== undefined) rehearsed = { ...opening, seed: plan.seed }
+    }
+    if (rehearsed?.settleMs) plan.seed = rehearsed.seed
+    const { simulator } = await startRun(async (steering, run) => {
+      const progress = await guide.steer(steering, run, search, random, isLoose, rehearsed)
       if (progress === 'followed') faithfulRuns++
       else if (progress !== undefined && progress.step > (furthest?.step ?? 0)) furthest = progress
     })
@@ -210,7 +228,8 @@ async function searchNearTrace(
     : faithfulRuns === 0 && furthest !== undefined
       ? furthest.describe(coverage.untested)
       : failing && `the call ${failing} never succeeded: ${coverage.failingCalls.get(failing)}`
-  return { ...coverage, runs, faithfulRuns, shortfall }
+  const lacksPrimary = guide.findOpening !== undefined && rehearsed === undefined
+  return { ...coverage, runs, faithfulRuns, shortfall: shortfall ?? (lacksPrimary ? noPrimary : undefined) }
 }
 
 /** Runs a part of the search of `checkCluster`. Returns its error as text if it has tested too little to pass. */

@@ -5,9 +5,10 @@ import { badOption } from '../../core/errors.ts'
 import { joinWithAnd, plural } from '../../core/text/quantities.ts'
 import type { TraceDocument } from '../document/format.ts'
 import { guaranteeOfProperty, sessionProperties } from '../replay/guarantees.ts'
+import { findOpening, type WriteCall } from './first-primary.ts'
 import type { TraceGuide } from './nearby-search.ts'
 import { planners, type Script } from './protocol-phases.ts'
-import { steerScript } from './protocol-policy.ts'
+import { findOutsiders, steerScript } from './protocol-policy.ts'
 
 /** The properties whose violation clients see as a lost write, and those that they see as replicas that disagree. */
 const losses: readonly string[] = ['durability', 'durable', 'noResurrection', 'onePrimary']
@@ -44,6 +45,11 @@ export function createProtocolGuide(trace: TraceDocument, options: AnyClusterOpt
   const ownNames = [trace.property, ...(losses.includes(trace.property) ? ['durability', 'durable'] : [])]
   const isUnclaimed =
     options.consistency !== undefined && levels.length > 0 && ![...ownNames, ...levels].some((one) => checked.includes(one))
+  const write: WriteCall = {
+    name: names.get('write') ?? 'write',
+    nodes: callers.get('write') ?? [],
+    listClients: (steering) => findOutsiders({ steering, callers }, script),
+  }
   return {
     // The clients of a master may be programs without an entry, which do not count.
     nodes: clientCall !== undefined && options.programs !== undefined ? 1 : nodes,
@@ -57,8 +63,9 @@ export function createProtocolGuide(trace: TraceDocument, options: AnyClusterOpt
       : undefined,
     isOutOfScope: losesDisk || isUnclaimed,
     hasLooseRuns: true,
-    steer: (steering, _, { faults }, random, isLoose) =>
-      steerScript({ steering, faults, callers, names }, script, random, isLoose).then(() => undefined),
+    findOpening: script.hasPrimary && names.has('write') ? (rehearse) => findOpening(rehearse, write) : undefined,
+    steer: (steering, _, { faults }, random, isLoose, opening) =>
+      steerScript({ steering, faults, callers, names, opening }, script, random, isLoose).then(() => undefined),
   }
 }
 

@@ -10,8 +10,11 @@ export type Phase =
   | { readonly kind: 'call'; readonly node: number; readonly name: string; readonly client?: number; readonly isOptional?: boolean }
   /** One message of `node` reaches `peer`, or is lost. */
   | { readonly kind: 'deliver' | 'drop'; readonly node: number; readonly peer: number }
-  /** `node` contacts `peers`, and they exchange messages until they are done. */
-  | { readonly kind: 'exchange'; readonly node: number; readonly peers: readonly number[] }
+  /**
+   * `node` contacts `peers`, and they exchange messages until they are done. In a `takeover`, the real nodes that the model lacks take part
+   * too, since a real primary may need more votes.
+   */
+  | { readonly kind: 'exchange' | 'takeover'; readonly node: number; readonly peers: readonly number[] }
   /** In a `timeout`, a deadline of the node passes. After a `stall`, it does nothing any more. */
   | { readonly kind: 'timeout' | 'stall' | 'crash' | 'restart'; readonly node: number }
   | { readonly kind: 'tick' }
@@ -22,7 +25,7 @@ export interface Script {
   readonly nodes: number
   /** If the model has a master, the nodes before it are clients, and this is the call that only they get. */
   readonly clientCall?: string
-  /** Whether node 0 has a role that no other node can play. */
+  /** Whether the model's node 0 begins as the primary, so that only the real primary can play it. */
   readonly hasPrimary?: boolean
 }
 
@@ -31,7 +34,7 @@ type Translation = Readonly<Record<string, (node: number, step: TraceStep) => Ph
 
 const call = (node: number, name: string): Phase => ({ kind: 'call', node, name })
 const deliver = (node: number, peer: number): Phase => ({ kind: 'deliver', node, peer })
-const exchange = (node: number, ...peers: number[]): Phase => ({ kind: 'exchange', node, peers })
+const exchange = (node: number, peer: number): Phase => ({ kind: 'exchange', node, peers: [peer] })
 
 const commonActions: Translation = {
   receive: (node, step) => deliver(envelopeOf(step).from, node),
@@ -87,7 +90,7 @@ function planReplication(trace: TraceDocument): Script {
     promote: (node) => {
       const survivors = [...sources.keys()].filter((other) => other !== primary)
       primary = node
-      return [call(node, 'failover'), exchange(node, ...survivors)]
+      return [call(node, 'failover'), { kind: 'takeover', node, peers: survivors }]
     },
     follow: (node) => {
       sources[node] = primary

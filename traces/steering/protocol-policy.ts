@@ -12,6 +12,7 @@ import { ids } from '../../checker/index.ts'
 import type { HeldMessage, Steering } from '../../cluster/engine/steering.ts'
 import { sortBy } from '../../core/collections.ts'
 import type { RandomStream } from '../../core/random-stream.ts'
+import { type Opening, settle } from './first-primary.ts'
 import type { Phase, Script } from './protocol-phases.ts'
 
 /** The started nodes of a run. */
@@ -22,6 +23,8 @@ export interface SteeredCluster {
   /** The nodes that get each call of a script, and the name of that call in the options. */
   readonly callers: ReadonlyMap<string, readonly number[]>
   readonly names: ReadonlyMap<string, string>
+  /** The way to a first primary, if the script needs one and the nodes have one. */
+  readonly opening: Opening | undefined
 }
 
 /** The most messages that one exchange delivers, and the most timers that fire while time passes once. Both end endless activity. */
@@ -33,6 +36,15 @@ const deadlinesMs = [200, 60_000] as const
 /** Takes the phases of a script, and then lets the nodes run freely until they have recovered. */
 export function steerScript(cluster: SteeredCluster, script: Script, random: RandomStream, isLoose: boolean): Promise<void> {
   return new ScriptPolicy(cluster, script, random, isLoose).run()
+}
+
+/** Lists the clients for which the model has no node. The nodes that get reads and writes are such if the others can play the servers. */
+export function findOutsiders({ callers, steering }: Pick<SteeredCluster, 'callers' | 'steering'>, script: Script): number[] {
+  if (script.clientCall !== undefined) return []
+  const nodes = ids(steering.simulator.plan.nodes)
+  const users = nodes.filter((node) => ['read', 'write'].some((name) => callers.get(name)?.includes(node)))
+  const areClients = nodes.length - users.length >= script.nodes && !(script.hasPrimary && users.includes(0))
+  return nodes.filter((node) => steering.simulator.roles?.[node]?.isClient || (areClients && users.includes(node)))
 }
 
 class ScriptPolicy {
@@ -66,7 +78,7 @@ class ScriptPolicy {
     this.#script = script
     this.#random = random
     this.#nodes = ids(cluster.steering.simulator.plan.nodes)
-    this.#outsiders = this.#findOutsiders()
+    this.#outsiders = findOutsiders(cluster, script)
     this.#groups = this.#assignGroups()
     this.#noise = random.pick([0, 0.1, 0.3])
     this.#eagerness = random.pick([0, 0.5, 1])
@@ -76,7 +88,9 @@ class ScriptPolicy {
 
   async run(): Promise<void> {
     const [steering, random] = [this.#steering, this.#random]
-    // The trace begins with nodes that know each other, and that may have had to elect a leader.
+    const { settleMs = 0 } = this.#cluster.opening ?? {}
+    if (settleMs > 0) await settle(steering, settleMs)
+    // The trace begins with nodes that know each other, and that may have been running for a while.
     if (random.chance(0.3)) await this.#passTime(this.#drawDuration(), this.#nodes, () => this.#flush(this.#nodes))
     if (random.chance(0.8)) await this.#flush(this.#nodes)
     for (const phase of this.#varyPhases()) {
@@ -107,18 +121,8 @@ class ScriptPolicy {
     return [...(this.#roundTrips === 0 ? kept : kept.filter(({ kind }) => kind !== 'deliver').map(move)), ...added.map(move)]
   }
 
-  /** The nodes that get reads and writes are mere clients if the others are enough to play the servers. */
-  #findOutsiders(): number[] {
-    const { nodes, clientCall, hasPrimary } = this.#script
-    const { callers, steering } = this.#cluster
-    if (clientCall !== undefined) return []
-    const users = this.#nodes.filter((node) => ['read', 'write'].some((name) => callers.get(name)?.includes(node)))
-    const areClients = this.#nodes.length - users.length >= nodes && !(hasPrimary && users.includes(0))
-    return this.#nodes.filter((node) => steering.simulator.roles?.[node]?.isClient || (areClients && users.includes(node)))
-  }
-
   #assignGroups(): number[][] {
-    const { nodes, clientCall, hasPrimary } = this.#script
+    const { nodes, clientCall } = this.#script
     const ranks = this.#nodes.map(() => this.#random.next())
     const shuffled = sortBy(this.#nodes, (node) => ranks[node])
     if (clientCall !== undefined) {
@@ -128,8 +132,7 @@ class ScriptPolicy {
       return [...ids(nodes - 1).map((i) => clients.slice(i, i + 1)), sortBy(others, (node) => callers.includes(node))]
     }
     const isServer = (node: number): boolean => !this.#outsiders.includes(node)
-    const primary = hasPrimary ? this.#nodes.find(isServer) : undefined
-    const servers = sortBy(shuffled.filter(isServer), (node) => node !== primary)
+    const servers = sortBy(shuffled.filter(isServer), (node) => node !== this.#cluster.opening?.primary)
     const groups = servers.slice(0, nodes).map((node) => [node])
     for (const node of servers.slice(nodes))
       if (this.#random.chance(0.7)) this.#random.pick(groups).push(node)
@@ -167,6 +170,14 @@ class ScriptPolicy {
         if (peers.some((peer) => !group.includes(peer)) && (listMessages().length === 0 || random.chance(0.3)))
           await this.#awaitMessage(group, peers)
         return this.#flush([...group, ...peers])
+      case 'takeover': {
+        const voters = [...peers, ...this.#groups.slice(this.#script.nodes).flat()]
+        const candidate = group.slice(0, 1)
+        // Nodes that fail over by themselves ignore the call, and wait for a timeout.
+        const hasAsked = steering.pending.some(({ from, to }) => candidate.includes(from) && voters.includes(to))
+        if (!hasAsked || random.chance(0.3)) await this.#awaitMessage(candidate, this.#nodes)
+        return this.#flush([...group, ...voters])
+      }
       case 'timeout':
         return random.chance(0.8) ? this.#passTime(this.#drawDuration(), group) : undefined
       case 'stall':

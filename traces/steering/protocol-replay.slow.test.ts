@@ -6,7 +6,13 @@ import type { Untyped } from '../../cluster/disk.ts'
 import { chubby, chubbyCache, chubbyCell, dynamo, replication, transactions } from '../../models/index.ts'
 import { keyValue, register } from '../../properties/index.ts'
 import type { TraceDocument } from '../document/format.ts'
-import { describeLeaseService, describeQuorumStore, describeRepairingStore, describeReplicaSet } from './testing/protocol-clusters.ts'
+import {
+  describeElectingStore,
+  describeLeaseService,
+  describeQuorumStore,
+  describeRepairingStore,
+  describeReplicaSet,
+} from './testing/protocol-clusters.ts'
 
 const loadEditable = async (protocol: string): Promise<Model> =>
   (await import(new URL(`../../examples/protocols/${protocol}-model.ts`, import.meta.url).href)).default
@@ -80,6 +86,54 @@ describe('a replay of a trace of Dynamo, replication or Chubby', () => {
       expect([run.verdict, run.foundBy]).toEqual(['reproduced', 'trace'])
     }
     expect((await replayOnTarget(dynamo, trace, { ...describeRepairingStore(), runs: 90 } as never)).verdict).toBe('prevented')
+  })
+
+  it('finds a stale read with every seed if the nodes elect their first primary', async () => {
+    for (const seed of [1, 2, 3, 4]) {
+      const run = await replayBug(replication, 'fencing-assumed', { ...describeElectingStore('local-read'), seed })
+      expect([run.verdict, run.foundBy]).toEqual(['reproduced', 'trace'])
+    }
+    const { verdict, reason } = await replayBug(replication, 'fencing-assumed', { ...describeElectingStore(), runs: 60 })
+    expect(verdict, reason).toBe('prevented')
+  })
+
+  it('gives a replay string that repeats the first election', async () => {
+    const nodes = { ...describeElectingStore('local-read'), settleMs: 3000 }
+    const { replay = '', report } = await replayBug(replication, 'fencing-assumed', nodes)
+    await expect(checkCluster({ ...nodes, replay, quiet: true })).rejects.toMatchObject({ message: report })
+  })
+
+  it('lets the primary play node 0, and not a replica that forwards writes to it', async () => {
+    const writes = [0, 0, 0]
+    const start = ({ id, send, onMessage }: Untyped) => {
+      const waiting: (() => void)[] = []
+      onMessage((message: string, from: number) => (message === 'write' ? send(from, 'done') : waiting.shift()?.()))
+      return async () => {
+        writes[id] = (writes[id] as number) + 1
+        if (id === 2) return
+        send(2, 'write')
+        await new Promise<void>((resolve) => waiting.push(resolve))
+      }
+    }
+    // The ordinary search writes everywhere, so only the runs near the trace are counted.
+    let nearby: readonly number[] = []
+    let runs = 0
+    const beforeRun = (): void => {
+      if (++runs === 30) nearby = [...writes]
+    }
+    const calls = { write: (write: () => Promise<void>) => write() }
+    await replayBug(replication, 'semi-sync-timeout', { start, calls, beforeRun, always: { durable: () => true }, runs: 60 })
+    expect(nearby.indexOf(Math.max(...nearby))).toBe(2)
+  })
+
+  it('is inconclusive if no node is the primary until a failover', async () => {
+    const store = describeReplicaSet()
+    const start = (context: Untyped) => {
+      if (context.disk.get('state') === undefined) context.disk.set('state', { epoch: 0, primary: null, log: [] })
+      return store.start?.(context)
+    }
+    const run = await replayBug(replication, 'fencing-assumed', { ...store, start, runs: 30 })
+    expect([run.verdict, run.reason]).toEqual(['inconclusive', expect.stringContaining('no node accepted a write after the start')])
   })
 
   it('makes the ordinary search if no run can follow the trace', async () => {

@@ -4,11 +4,12 @@ import type { ClusterOptions } from '../../../cluster/options.ts'
 import { fencedLock, keyValue } from '../../../properties/index.ts'
 
 const load = (file: string): Promise<Untyped> => import(new URL(file, import.meta.url).href)
-const [{ QuorumStore }, { Server }, { Client, Master }, { RepairingStore }] = await Promise.all([
+const [{ QuorumStore }, { Server }, { Client, Master }, { RepairingStore }, { ElectingStore }] = await Promise.all([
   load('./quorum-store.mjs'),
   load('./replica-set.mjs'),
   load('./lease-service.mjs'),
   load('./repairing-store.mjs'),
+  load('./electing-store.mjs'),
 ])
 
 export function describeQuorumStore(bug?: string): ClusterOptions<Untyped> {
@@ -33,6 +34,14 @@ export function describeReplicaSet(bug?: string): ClusterOptions<Untyped> {
     start: (context) => new Server(context, bug),
     calls: { write: (node, value) => node.write('x', value), read: (node) => node.read('x'), failover: (node) => node.promote() },
     consistency: { spec: keyValue, levels: ['eventual'], versions: 'real-time' },
+  }
+}
+
+export function describeElectingStore(bug?: string): ClusterOptions<Untyped> {
+  return {
+    start: (context) => new ElectingStore(context, bug),
+    calls: { write: (node, value) => node.write(value), read: (node) => node.read(), failover: () => {} },
+    consistency: { spec: keyValue, levels: ['linearizable'] },
   }
 }
 
