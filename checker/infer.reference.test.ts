@@ -93,8 +93,10 @@ function expectSameValues(subject: Subject): CheckResult {
   const listNeverEnabled = (actions: CheckResult['actions']): string[] =>
     Object.keys(actions).filter((name) => actions[name]?.enabled === 0 && !['first', 'second', 'ack', 'drop', 'duplicate'].includes(name))
   expect(listNeverEnabled(result.actions), source).toEqual(listNeverEnabled(reference.actions))
-  for (const options of [inferring, { ...inferring, memoize: false }, withSettings({ tier: 'cached', ...eagerCaches }, inferring)])
+  for (const options of [inferring, withSettings({ tier: 'cached', ...eagerCaches }, inferring)])
     expect(expectSameStates(subject, options, omitInboxes), source).toBe(result.distinct)
+  // Without the cache, a search can store slightly more or fewer states, but must reach the same values.
+  expectSameStates(subject, { ...inferring, memoize: false }, omitInboxes)
   return result
 }
 
