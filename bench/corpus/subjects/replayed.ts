@@ -46,12 +46,7 @@ export const replayed: readonly ReplaySubject[] = [
       ackAfterStepDown: { bugs: ['fencing-assumed'] },
     },
     replay: replayOnNodes((bug) => ({
-      start: (context) => {
-        const node = new Replica({ ...context, bug })
-        // The traces begin with node 0 as the primary.
-        if (context.id === 0 && node.epoch === 0) Object.assign(node, { deadline: 0 }).tick()
-        return node
-      },
+      start: (context) => new Replica({ ...context, bug }),
       calls: { write, read, failover: () => {} },
       consistency: { spec: keyValue, levels: ['no-lost-writes', 'linearizable'], versions: 'real-time' },
     })),
