@@ -45,7 +45,11 @@ export function describeLevel(level: LevelName): string {
 }
 
 /** Checks operations in invocation order. The options must have been validated. */
-export function checkLevel(operations: readonly Operation[], spec: Spec, options: LevelCheckOptions & SharedCheckOptions): ConsistencyResult {
+export function checkLevel(
+  operations: readonly Operation[],
+  spec: Spec,
+  options: LevelCheckOptions & SharedCheckOptions,
+): ConsistencyResult {
   const resolved = resolveLockExpiry(spec, (name) => operations.some(({ f }) => f === name))
   return checkFromInitialStates(undefined, operations, resolved, options, createPoll(operations, options))
 }
