@@ -21,8 +21,11 @@ export interface ProofSearch {
   readonly run: Generator<Progress, CheckResult, void>
 }
 
-/** The least factor by which the proof must have fewer states than the first search, at the same depth, to go on after its trial. */
-const shrinkageMin = 2
+/**
+ * The least factor by which the proof must have fewer states than the first search, at the same depth, to go on after its trial. It is small,
+ * because few messages expire in the first steps, and the factor multiplies with each further one.
+ */
+const shrinkageMin = 1.15
 /** The work of the proof for each unit of the first search's work, if the proof seems closer to its end, and if it does not. */
 const shares = { ahead: 8, behind: 1 / 8 } as const
 /** The work for a successor of the proof, beyond that of an ordinary one, for a verdict on a message and for the comparison of two states. */
@@ -119,7 +122,7 @@ export class ProofCompanion implements Companion {
     return { ...this.#walks.close(addsWitnesses), ...(proof && { proof: { ...proof, result: this.#result, isFinal: this.#isFinal } }) }
   }
 
-  /** Starts the proof, and drops it unless its first levels are much smaller than those of the first search. */
+  /** Starts the proof, and drops it unless its first levels are smaller than those of the first search. */
   *#try(position: SearchPosition): Generator<Progress, TurnOutcome, void> {
     const { trialStates } = this.#search.space.machine.settings.proofFrom
     this.#proof = this.#start(this.#pause)

@@ -14,7 +14,7 @@ export const provedScopes: readonly ProvedScope[] = [
   { name: 'chain-repair', constants: { writes: 1, reads: 1, crashes: 2 }, states: 381_460 },
   { name: 'raft-commit', constants: { terms: 4, writes: 2, crashes: 0, appends: 2 }, states: 508_470 },
   { name: 'kafka-epoch', constants: { epochs: 3, writes: 2, fetches: 3 }, states: 638_214 },
-  { name: 'hint-decommission', constants: { writes: 1, moves: 1, timeouts: 1, crashes: 0 }, states: 818_862 },
+  { name: 'hint-decommission', constants: { writes: 1, moves: 1, timeouts: 1, crashes: 0 }, states: 1_203_242 },
   { name: 'raft-read-index', constants: { terms: 2, operations: 2, appends: 1, giveUps: 0 }, states: 937_124 },
   { name: 'kafka-kip101', constants: { epochs: 4, records: 1, crashes: 0, shrinks: 1 }, states: 1_471_669 },
 ]
