@@ -7,7 +7,7 @@ export interface ProvedScope {
 }
 
 export const provedScopes: readonly ProvedScope[] = [
-  { name: 'vr-numbers-only', constants: { views: 2, ops: 1, drops: 1 }, states: 15_151 },
+  { name: 'vr-numbers-only', constants: { views: 2, ops: 1, drops: 0 }, states: 15_151 },
   { name: 'lease-transfer', constants: { terms: 3, writes: 2, ticks: 0, beats: 0 }, states: 80_384 },
   { name: 'bookkeeper-fencing', constants: { entries: 1 }, states: 83_747 },
   { name: 'raft-membership', constants: { terms: 4, writes: 0, crashes: 0, appends: 0, changes: 2 }, states: 312_320 },
