@@ -8,6 +8,7 @@ import { plural } from '../core/text/quantities.ts'
 import { clip, visible } from '../core/text/text.ts'
 import { toWarnings } from '../properties/review/caveat.ts'
 import { describeCountedRefusal } from '../properties/review/returned-refusals.ts'
+import { reclaimDate } from '../runtime/clocks.ts'
 import { nextTurn } from '../runtime/real-time.ts'
 import { type ClusterConsistency, listFinalCalls, resolveConsistency, settlingLevels } from './consistency-options.ts'
 import { type BatchCoverage, type Coverage, createCoverage, explainUntestedLevel, explainVacuity, mergeLevels } from './coverage.ts'
@@ -95,6 +96,7 @@ export function withClusterTest<T>(options: AnyClusterOptions, host: NodeHost, b
   return withSandbox(async (sandbox, patches) => {
     host.install?.(patches)
     await load?.()
+    reclaimDate(patches)
     return body({ options: { ...options, network }, host, sandbox })
   })
 }

@@ -13,6 +13,7 @@ import { chooseSerially } from './oracle/serial-runs.ts'
 import { describeRace, RaceError, type RaceFailure, type RaceReport, type RaceTimeline } from './report.ts'
 import { hasAdoptedWork, rawContext } from './scheduler/context.ts'
 import type { Run } from './scheduler/run.ts'
+import { createFakeTimersError } from './scheduler/runtime.ts'
 import type { SchedulingStrategy } from './scheduler/types.ts'
 import { describeRemainder, runSearchParts } from './search/plan.ts'
 import { ReplayStrategy } from './search/replay-string.ts'
@@ -37,7 +38,7 @@ export async function searchForRaces(
 ): Promise<RaceSearchResult> {
   if (rawContext()?.call.run.phase === 'running' || rawContext()?.call.run.phase === 'setup')
     throw badOption('checkRaces cannot run inside another search')
-  if ('clock' in setTimeout) throw badOption("checkRaces has its own virtual clock; turn off the test runner's fake timers")
+  if ('clock' in setTimeout) throw createFakeTimersError()
   const found = await (Object(given).operations === undefined
     ? searchCalls(given as GivenRaceOptions, callerFiles)
     : searchOperations(given as GivenOperationsOptions, callerFiles))

@@ -49,6 +49,8 @@ export class RunCaveats {
       this.untested.add(
         `After timers of over ${maxLeadMs} ms, the application's dates were ahead of the database's, so the two were not in order.`,
       )
+    if (run.callClock.hasDatabase && run.callClock.mockOffsetMs !== undefined)
+      this.untested.add("The test has mocked Date, so the application's dates were not in order with those of the database's own clock.")
     for (const assumption of run.assumptions) this.assumptions.add(assumption)
     for (const io of run.uncontrolled) this.uncontrolled.add(io)
     // The user's own functions do not depend on snapshots.

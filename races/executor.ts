@@ -1,5 +1,6 @@
 /** Runs the user's `setup`, calls and `check` under one schedule, with the adapters installed. */
 import { thrownText } from '../core/errors.ts'
+import { Patches } from '../runtime/patches.ts'
 import { realDateNow } from '../runtime/real-time.ts'
 import { AdapterSet } from './adapters/adapter-set.ts'
 import { clientAdapters, lowLevelAdapters } from './adapters/adapters.ts'
@@ -13,7 +14,7 @@ import { settlesWithin } from './scheduler/cancellation.ts'
 import type { ClockMotion } from './scheduler/clock.ts'
 import { runInContext } from './scheduler/context.ts'
 import type { ManagedRun, RunCall } from './scheduler/run.ts'
-import { executeRun } from './scheduler/runtime.ts'
+import { executeRun, reclaimTime } from './scheduler/runtime.ts'
 import { createRun } from './scheduler/scheduled-run.ts'
 import { SearchClock } from './scheduler/search-clock.ts'
 import { wakeBackground } from './scheduler/timers.ts'
@@ -214,8 +215,10 @@ export class RaceExecutor {
     const firstMs = realDateNow()
     try {
       const app = await runInContext({ call: run.background }, async () => setup())
+      const time = new Patches()
       try {
         signal.throwIfAborted()
+        reclaimTime(time)
         try {
           await this.#adapters.beginRun(run, this.tracksIds ? { avoided: avoidedIds } : undefined)
           await executeRun(run, this.#prepareCalls(run, app, settings), limited, startsTogether)
@@ -229,6 +232,7 @@ export class RaceExecutor {
         const marks = [this.#extendedSteps, this.movingTime, this.#backgroundRounds, this.#refinedSteps].map(({ suffix }) => suffix)
         return { run, replay: [...tokens, run.hasLowLevelSteps ? '~' : '', ...marks].join(''), ...(await evaluation) }
       } finally {
+        time.restore()
         await this.#awaitTeardown(
           run,
           runAfterCalls(async () => teardown?.(app)),

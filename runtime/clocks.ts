@@ -1,5 +1,6 @@
 /** Makes every way of reading the time follow a virtual clock. */
 import os from 'node:os'
+import { badOption } from '../core/errors.ts'
 import { getOrMake } from '../core/get-or-make.ts'
 import { divertMethods, type Patches, SharedPatches } from './patches.ts'
 
@@ -33,8 +34,18 @@ function findClock(): VirtualClock | undefined {
   return clockPatches.ask((finder) => finder())
 }
 
-/** The replacement for each real `Date` constructor. Modules compare it by identity, so all installations use the same one. */
+/**
+ * The replacement for each `Date` constructor. Modules compare it by identity, so all installations use the same one, and a replacement
+ * maps to itself.
+ */
 const dateProxies = new WeakMap<DateConstructor, DateConstructor>()
+/** The replacements for `Date.now`. */
+const virtualNows = new WeakSet<() => number>()
+
+/** Makes `Date` virtual again until `patches` is restored, if a test has mocked or restored it since `installClocks`. */
+export function reclaimDate(patches: Patches): void {
+  if (dateProxies.get(Date) !== Date || !virtualNows.has(Date.now)) patchDate(patches)
+}
 
 /**
  * Makes `Date` follow the virtual clock. `new Date()` reads the system's clock directly, so the constructor itself must be replaced. A
@@ -42,9 +53,17 @@ const dateProxies = new WeakMap<DateConstructor, DateConstructor>()
  */
 function patchDate(patches: Patches): void {
   const RealDate = Date
+  if (RealDate.now === undefined) throw badOption('the test has replaced Date with a mock that lacks Date.now; spy on Date.now instead')
   const VirtualDate = getOrMake(dateProxies, RealDate, () => createDateProxy(RealDate))
   divertMethods(patches, findClock, RealDate, { now: ({ dateMs }) => dateMs })
-  patches.replace(globalThis, 'Date', () => VirtualDate)
+  virtualNows.add(RealDate.now)
+  globalThis.Date = VirtualDate
+  patches.onRestore(() => {
+    // A mock that was installed meanwhile stays, or the fake timers of Jest would later delete `Date`. They must not restore the proxy.
+    const { clock } = Date as { readonly clock?: { _Date?: DateConstructor } }
+    if (Date === VirtualDate) globalThis.Date = RealDate
+    else if (clock?._Date === VirtualDate) clock._Date = RealDate
+  })
   // Libraries such as dequal recognize a date by `value.constructor === Date`.
   patches.replace(RealDate.prototype as { constructor: unknown }, 'constructor', () => VirtualDate)
 
@@ -69,6 +88,7 @@ function createDateProxy(RealDate: DateConstructor): DateConstructor {
     construct: (_, args, newTarget) =>
       Reflect.construct(RealDate, args.length === 0 ? [RealDate.now()] : args, newTarget === proxy ? RealDate : newTarget),
   })
+  dateProxies.set(proxy, proxy)
   return proxy
 }
 

@@ -1,9 +1,13 @@
 /** The real timers and clocks, captured before any search replaces them. */
 import timers from 'node:timers'
+import { runInNewContext } from 'node:vm'
 import { startRealTimer, yieldToEventLoop } from '../core/timers.ts'
 
 export const realTimers: typeof timers = { ...timers }
-export const realDateNow: () => number = Date.now
+/** Returns the real date. A test may have mocked `Date` before this module was loaded, but not that of a new context. */
+export const realDateNow: () => number = /^function now\(\) \{\s*\[native code\]/.test(String(Date.now))
+  ? Date.now
+  : runInNewContext('Date.now')
 const { uptime } = process
 
 /**

@@ -175,6 +175,18 @@ it('restores everything after a pass and after a failure', async () => {
   expect(listFunctions()).toEqual(before)
 })
 
+it('gives the nodes their virtual date if load mocks Date', async () => {
+  onTestFinished(() => void vi.useRealTimers())
+  const years = new Set<number>()
+  await checkBriefly({
+    load: () => vi.setSystemTime('2001-06-01'),
+    start: () => ({}),
+    calls: { read: () => void years.add(new Date().getUTCFullYear()) },
+    faults: [],
+  })
+  expect([...years]).toEqual([2024])
+})
+
 it("works under the test runner's fake timers", async () => {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())

@@ -5,7 +5,7 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import type { Json } from '../../core/json.ts'
 import { type Random, seeded } from '../../core/random.ts'
 import { copyResult as copyRecordedResult } from '../../histories/recording/plain-copy.ts'
-import { divertMethods } from '../../runtime/patches.ts'
+import { divertMethods, Patches } from '../../runtime/patches.ts'
 import { nextTurn, realDateNow } from '../../runtime/real-time.ts'
 import { AdapterSet } from '../adapters/adapter-set.ts'
 import { clientAdapters, lowLevelAdapters } from '../adapters/adapters.ts'
@@ -16,6 +16,7 @@ import { SourceLocator } from '../scheduler/call-sites.ts'
 import { settlesWithin } from '../scheduler/cancellation.ts'
 import { currentContext, rawContext, runInContext } from '../scheduler/context.ts'
 import type { ManagedRun, Run, RunCall } from '../scheduler/run.ts'
+import { reclaimTime } from '../scheduler/runtime.ts'
 import { createRun } from '../scheduler/scheduled-run.ts'
 import { isStopwatchReading } from '../scheduler/search-clock.ts'
 import { wakeBackground } from '../scheduler/timers.ts'
@@ -195,10 +196,12 @@ export class ScenarioExecutor {
     const run = this.#createRun(settings.repetition ?? 0, locator, () => isSetUp)
     const firstMs = run.clock?.dateMs ?? realDateNow()
     let release: (() => unknown) | undefined
+    const time = new Patches()
     try {
       const object = await runInContext({ call: run.background }, async () => (isReference ? createReference() : setup()))
       isSetUp = true
       if (teardown !== undefined && !isReference) release = () => teardown(object)
+      reclaimTime(time)
       const bodyReads: Promise<void>[] = []
       const steps = this.#createSteps(run, kind === 'scenario', object, locator, bodyReads)
       let recorded: Omit<Execution, 'outcome'>
@@ -215,6 +218,7 @@ export class ScenarioExecutor {
         if (release !== undefined && !this.usesServers) {
           const body = release
           release = undefined
+          time.restore()
           await this.#tearDownWithin(steps, body)
         }
       } finally {
@@ -227,6 +231,7 @@ export class ScenarioExecutor {
       return { ...recorded, outcome: await this.#captureOutcome(recorded, state, firstMs) }
     } finally {
       run.end()
+      time.restore()
       locator?.close()
       if (release !== undefined) await this.#tearDown(run, release)
     }
@@ -301,7 +306,8 @@ export class ScenarioExecutor {
       state: Object.fromEntries(Object.entries(stored).map(([name, value]) => [name, copyValue(value)])),
       clock: {
         firstMs,
-        lastMs: Math.max(callClock.peekDate(), realDateNow()),
+        lastMs: Math.max(callClock.peekDate() - (callClock.mockOffsetMs ?? 0), realDateNow()),
+        mockOffsetMs: callClock.mockOffsetMs,
         virtualMs: nowMs + callClock.driftMs,
         mayShareDates: run.hasSameTickStart && callClock.ticks > 0,
         idRanges,

@@ -48,7 +48,7 @@ export class SequentialRun {
 
   /** Whether the runs have differed. */
   get hasGeneratedValues(): boolean {
-    return this.#outcomes.length > 1
+    return this.#outcomes.length > 1 || (this.execution.outcome.clock.mockOffsetMs !== undefined && this.pattern.generated.size > 0)
   }
 
   /** Returns whether an outcome has this order's result under a name. Most results are equal as text, and need no pattern. */

@@ -22,6 +22,8 @@ export interface RaceOutcome {
 export interface RunClock {
   readonly firstMs: number
   readonly lastMs: number
+  /** The distance of a mocked date from those bounds, which then hold only for the real clocks. */
+  readonly mockOffsetMs?: number | undefined
   /** The time that the calls took by their own clock. */
   readonly virtualMs: number
   /** Whether different calls may have read the same date, and so generated equal values from it. */
@@ -52,10 +54,12 @@ export async function captureOutcome(run: Run, state: Readonly<Record<string, un
   ])
   const stored = Object.entries(state ?? {}).map(([name, value]) => [name, copier.copy(value)])
   await Promise.all(copier.bodyReads)
-  const { driftMs, ticks } = run.callClock
+  const { driftMs, ticks, mockOffsetMs } = run.callClock
+  const lastMs = run.clock?.dateMs ?? realDateNow() + (mockOffsetMs ?? 0)
   const clock = {
     firstMs,
-    lastMs: run.clock?.dateMs ?? realDateNow(),
+    lastMs: mockOffsetMs === undefined ? lastMs : Math.max(lastMs - mockOffsetMs, realDateNow()),
+    mockOffsetMs,
     virtualMs: run.nowMs + driftMs,
     mayShareDates: (run.startsTogether || run.hasSameTickStart) && ticks > 0,
     idRanges: run.idRanges,

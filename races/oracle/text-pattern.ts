@@ -47,6 +47,8 @@ const minGeneratedLength = 6
 const minIdDistance = 1000
 /** The number of characters by which the lengths of two tokens from one generator may differ. */
 const lengthSlack = 3
+/** The distance from a mocked date within which a time may be computed from it: a year. */
+const maxMockDistanceMs = 366 * 86_400_000
 
 /** The strings and numbers at one place of an outcome, such as a column, in several runs of one serial order. */
 export class TextSamples {
@@ -77,7 +79,7 @@ export class TextSamples {
    */
   split(value: string | number, clock: RunClock, ids: ReadonlySet<string>): (string | TextHole)[] {
     const text = String(value)
-    if (this.stable.has(text)) return [text]
+    if (this.stable.has(text) && clock.mockOffsetMs === undefined) return [text]
     if (typeof value === 'number' && !Number.isInteger(value) && parseTime(text) === null) return [text]
     const splitWord = (word: string): (string | TextHole)[] => {
       // Punctuation is part of a random token that has letters of both cases.
@@ -95,7 +97,7 @@ export class TextSamples {
   }
 
   #classifyAtom(text: string, clock: RunClock): string | TextHole {
-    if (this.stable.has(text)) return text
+    if (this.stable.has(text)) return mayFollowMockedDate(text, clock) ? { kind: 'time', text, source: timeSource } : text
     if (wholeUuid.test(text)) return { kind: 'id', text, source: uuid }
     if (wholeStreamId.test(text)) return { kind: 'id', text, source: streamId }
     if (this.#varying.some((other) => other.clock !== clock && isSameOffset(text, clock, other.token, other.clock)))
@@ -143,12 +145,17 @@ export class TextSamples {
   }
 }
 
+/** Returns whether a text is a time near a mocked date. All runs start at that date, so they cannot show whether it is a clock reading. */
+function mayFollowMockedDate(text: string, { firstMs, mockOffsetMs }: RunClock): boolean {
+  return mockOffsetMs !== undefined && Math.abs((parseTime(text) ?? Number.NaN) - firstMs - mockOffsetMs) <= maxMockDistanceMs
+}
+
 /**
  * Returns whether a token starts with a run's `Date.now().toString(36)`, which has eight characters until 2059. At some times it has no
  * digit, and looks like a word.
  */
-function startsWithBase36Date(token: string, { firstMs, lastMs }: RunClock): boolean {
-  const dateMs = Number.parseInt(token.slice(0, 8), 36)
+function startsWithBase36Date(token: string, { firstMs, lastMs, mockOffsetMs = 0 }: RunClock): boolean {
+  const dateMs = Number.parseInt(token.slice(0, 8), 36) - mockOffsetMs
   return firstMs <= dateMs && dateMs <= lastMs
 }
 
@@ -171,7 +178,9 @@ export function isSameOffset(a: string, clockA: RunClock, b: string, clockB: Run
   if (first === null || second === null) return false
   // Either time may have been rounded in either direction.
   const slackMs = 2 * Math.max(...[first, second].map((ms) => (ms % 1000 === 0 ? 1000 : 1)))
-  return second - first >= clockB.firstMs - clockA.lastMs - slackMs && second - first <= clockB.lastMs - clockA.firstMs + slackMs
+  const fits = (ms: number): boolean => ms >= clockB.firstMs - clockA.lastMs - slackMs && ms <= clockB.lastMs - clockA.firstMs + slackMs
+  // Beside a mocked date, a database still reads the real one.
+  return fits(second - first) || fits(second - first - (clockB.mockOffsetMs ?? 0) + (clockA.mockOffsetMs ?? 0))
 }
 
 /** Returns whether a text contains a time in whole seconds. Runs within one second cannot show whether it is a clock reading. */

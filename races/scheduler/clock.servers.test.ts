@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { checkRaces } from '../../api/races.ts'
 import { raceOf } from '../testing/outcomes.ts'
 import { postgresSkipNote, startTestPostgres } from '../testing/postgres.ts'
@@ -50,6 +50,41 @@ describe.skipIf(postgresSkipNote !== '')(`the clock beside that of PostgreSQL${p
     }
     expect((await raceOf(search(false))).message).toContain('observed = 0')
     expect(await search(true)).toMatchObject({ exhausted: true, warnings: [] })
+  })
+
+  describe('with a mocked date', () => {
+    function freeze() {
+      vi.setSystemTime('2024-03-01T12:00:00Z')
+      onTestFinished(() => void vi.useRealTimers())
+    }
+
+    it('tells a race from its fix if the statements only store readings of both clocks', async () => {
+      freeze()
+      const search = (lock: string) => {
+        async function notifyOnce() {
+          const client = await pool.connect()
+          await client.query(`begin; ${lock}`)
+          if ((await client.query('select * from notices')).rowCount === 0)
+            await client.query('insert into notices values (now()), ($1)', [new Date()])
+          await client.query('commit')
+          client.release()
+        }
+        return checkRaces({ setup: () => pool.query('delete from notices'), calls: { a: notifyOnce, b: notifyOnce } })
+      }
+      await raceOf(search(''))
+      expect(await search('lock notices')).toMatchObject({ warnings: [], untested: [expect.stringContaining('has mocked Date')] })
+    })
+
+    it.each([
+      'select * from notices where created_at > now()',
+      'select current_timestamp >= created_at from notices',
+      "insert into notices values (now() + interval '1 minute')",
+    ])('refuses %s', async (sql) => {
+      freeze()
+      const search = checkRaces({ setup: () => {}, calls: { query: () => pool.query(sql) }, check: () => true })
+      await expect(search).rejects.toThrow(`depends on the database's real clock: ${sql}; restore Date`)
+      expect(pool.idleCount).toBe(pool.totalCount)
+    })
   })
 
   it('lets a poller find a job that the application has scheduled for the present', async () => {

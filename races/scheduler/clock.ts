@@ -1,10 +1,15 @@
 /**
- * The clocks of a run. They continue from the real ones, which `setup` reads, so no clock goes back within a run.
+ * The clocks of a run. They continue from those that `setup` reads, so no clock goes back within a run.
  *
  * Timers advance the date, and so does the first reading in each step, so that a later step reads a later time. A database has a real
  * clock, whose readings must fall in order with those of the application. The date therefore catches up with the real time after a
  * statement, and the next statement waits until the real time has passed the date. Without a database, the machine's speed has no effect.
+ *
+ * If the test has mocked the date, each run starts at the mock's date and ignores the real time. Its readings are then in no order with
+ * those of a database.
  */
+import { badOption } from '../../core/errors.ts'
+import { clip } from '../../core/text/text.ts'
 import type { VirtualClock } from '../../runtime/clocks.ts'
 import { realDateNow, waitUntilDate } from '../../runtime/real-time.ts'
 import type { ReplayFeature } from './types.ts'
@@ -43,10 +48,20 @@ export function measureClockOffsets(): void {
   offsetsMs.hrtime = Math.ceil(Number(process.hrtime.bigint()) / 1e6 - dateMs)
 }
 
+/** The source of a pattern for the ways in which a statement reads the clock of SQL or MongoDB. */
+const databaseClock = String.raw`(\b(now|sysdate|curdate|\w+_timestamp|unixepoch)\(\d?\)|\b(current_(timestamp|date)|localtimestamp)\b|'now'|\$\$NOW)`
+/** Matches a statement that filters by the database's clock or computes with it. One that only stores a reading does not match. */
+const dependsOnDatabaseClock = new RegExp(
+  String.raw`(\bwhere\b(?:(?!\bset\b).)*|[<>]=?\s*|\s-\s*|\$(gte?|lte?|add|subtract)\b[^\]}]*)${databaseClock}|${databaseClock}(::\w+|\))?\s*([<>+-]|between\b|,\s*(interval\b|'[+-]))`,
+  'is',
+)
+
 /** The clocks that a run's code reads, all derived from the run's virtual time. */
 export class RaceClock implements VirtualClock {
-  /** The real date at the start of the calls. */
+  /** The date at the start of the calls, apart from any mock. */
   startMs = 0
+  /** The distance of the test's mocked date from `startMs`, if it has one. */
+  mockOffsetMs: number | undefined
   /** The time that readings have added to the date. */
   driftMs = 0
   /** The number of steps that have read the date. */
@@ -75,9 +90,18 @@ export class RaceClock implements VirtualClock {
     this.#motion = motion?.feature.isAllowed ? motion : undefined
   }
 
+  /** Starts the clocks at a date, or at that of the test's mock. */
+  start(dateMs: number, mockedMs: number | undefined): void {
+    this.startMs = dateMs
+    if (mockedMs === undefined) return
+    this.mockOffsetMs = mockedMs - dateMs
+    this.#latest = { dateMs: mockedMs, timersMs: 0 }
+  }
+
   get dateMs(): number {
     if (this.#finalLeadsMs !== undefined) return realDateNow() + this.#finalLeadsMs.date
-    return this.#motion === undefined || this.#motion.isStopwatchReading() ? this.#monotonicMs : this.readDate()
+    const followsTimers = this.#motion === undefined || this.#motion.isStopwatchReading()
+    return followsTimers ? this.#monotonicMs + (this.mockOffsetMs ?? 0) : this.readDate()
   }
 
   get uptimeMs(): number {
@@ -87,13 +111,14 @@ export class RaceClock implements VirtualClock {
 
   /** Returns the date without advancing it. */
   peekDate(): number {
-    return this.startMs + this.driftMs + this.#timersMs
+    return this.startMs + (this.mockOffsetMs ?? 0) + this.driftMs + this.#timersMs
   }
 
   /** Returns a date that is later than those of all earlier steps. */
   readDate(): number {
     if (!this.#isReadInStep && this.#finalLeadsMs === undefined && this.#motion?.feature.admit()) {
-      const earliestMs = Math.max(this.#latest.dateMs + 1, this.#mayLagRealTime ? realDateNow() + roundingMs : 0)
+      const followsRealTime = this.#mayLagRealTime && this.mockOffsetMs === undefined
+      const earliestMs = Math.max(this.#latest.dateMs + 1, followsRealTime ? realDateNow() + roundingMs : 0)
       this.driftMs += Math.max(0, earliestMs - this.peekDate()) + this.#motion.tickMs - 1
       this.ticks++
       this.#latest = { dateMs: this.peekDate(), timersMs: this.#timersMs }
@@ -126,10 +151,19 @@ export class RaceClock implements VirtualClock {
     this.#isReadInStep = false
   }
 
-  /** Waits until a database would read a later time than the application has, unless timers have taken the date too far ahead. */
-  async awaitDatabase(): Promise<void> {
+  /**
+   * Waits until a database would read a later time than the application has, unless timers have taken the date too far ahead.
+   * @throws UserError `bad-option` if the date is mocked, and the next statement depends on the database's clock
+   */
+  async awaitDatabase(formatStatement?: () => string): Promise<void> {
     this.hasDatabase = true
-    if (this.#latest.timersMs > maxLeadMs) this.hasOutrunDatabase = true
+    if (this.mockOffsetMs !== undefined) {
+      const statement = formatStatement?.() ?? ''
+      if (dependsOnDatabaseClock.test(statement))
+        throw badOption(
+          `the test has mocked Date, but this statement depends on the database's real clock: ${clip(statement, 200)}; restore Date for this test, or pass the application's date to the statement`,
+        )
+    } else if (this.#latest.timersMs > maxLeadMs) this.hasOutrunDatabase = true
     else if (this.ticks > 0) await waitUntilDate(this.#latest.dateMs + 1)
   }
 
@@ -149,7 +183,8 @@ export class RaceClock implements VirtualClock {
   /** Lets the clocks go on at the real rate, for the code that follows the calls and has real timers. */
   resumeRealTime(): void {
     const measureLead = (ms: number): number => Math.max(0, ms - realDateNow())
-    this.#finalLeadsMs ??= { date: measureLead(this.peekDate()), monotonic: measureLead(this.#monotonicMs) }
+    const date = this.mockOffsetMs === undefined ? measureLead(this.peekDate()) : this.peekDate() - realDateNow()
+    this.#finalLeadsMs ??= { date, monotonic: measureLead(this.#monotonicMs) }
   }
 
   get #timersMs(): number {

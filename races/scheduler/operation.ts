@@ -62,6 +62,7 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
       connection,
       label,
       readsRealClock,
+      formatStatement: spec.text,
       footprint: spec.footprint,
       fire: () => void perform(),
     })

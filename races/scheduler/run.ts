@@ -44,7 +44,7 @@ export interface RunSettings {
   readonly refinedSteps?: ReplayFeature
   /** How time moves between steps. Without it, only timers advance the clocks. */
   readonly clockMotion?: ClockMotion
-  /** The date at which the calls start, which `setup` then reads too. By default, `setup` reads the real clock. */
+  /** The date at which the calls start, which `setup` then reads too. By default, `setup` reads the real clock. A mocked date overrides both. */
   readonly startDateMs?: number
   /** Selects the pools that get virtual timers. By default, none does. */
   readonly ownsTimer?: TimerOwnership
@@ -103,6 +103,8 @@ export interface StepSpec {
   readonly periodMs?: number | undefined
   /** Whether the step runs at a database that reads the real clock. */
   readonly readsRealClock?: boolean | undefined
+  /** Returns the text of the statement that the step sends to such a database. */
+  readonly formatStatement?: () => string
   /** Whether the step delivers an HTTP request, which can arrive together with that of another call, as a reply can. */
   readonly isArrival?: boolean
   /** Whether the step passes a reply from a client library to its caller, which can pause there without occupying the connection. */

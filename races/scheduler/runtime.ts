@@ -1,6 +1,7 @@
 /** Installs the patches that every run needs, and removes them when the last user has finished. */
 
-import { installClocks } from '../../runtime/clocks.ts'
+import { badOption } from '../../core/errors.ts'
+import { installClocks, reclaimDate } from '../../runtime/clocks.ts'
 import { Patches } from '../../runtime/patches.ts'
 import { installTimers } from '../../runtime/timers.ts'
 import { measureClockOffsets } from './clock.ts'
@@ -40,14 +41,32 @@ export async function withSchedulerRuntime<T>(body: () => Promise<T>, keepsFakeT
 }
 
 function installVirtualTime(patches: Patches, keepsFakeTimers: boolean): void {
-  // Vitest, Jest and Sinon mark their functions with `clock`, and those of `node:test` are bound.
-  const areTimersFake = 'clock' in setTimeout || setTimeout.name.startsWith('bound ')
-  if (keepsFakeTimers && areTimersFake) return
+  if (keepsFakeTimers && areTimersFake()) return
   installTimers(patches, findTimerStarter)
   if (keepsFakeTimers && !String(Date).includes('[native code]')) return
   if (clockUsers++ === 0) measureClockOffsets()
   patches.onRestore(() => clockUsers--)
   installClocks(patches, () => rawContext()?.call.run.clock)
+}
+
+function areTimersFake(): boolean {
+  // Vitest, Jest and Sinon mark their functions with `clock`, and those of `node:test` are bound.
+  return 'clock' in setTimeout || setTimeout.name.startsWith('bound ')
+}
+
+/** Returns the error for a test whose fake timers would take the timers of the calls away from the search. */
+export function createFakeTimersError(): Error {
+  return badOption("checkRaces has its own virtual timers; turn off the test runner's fake timers, or fake only Date")
+}
+
+/**
+ * Takes the date back from a mock that `setup` has installed, until `patches` is restored. Restore it before `teardown`, which may remove
+ * the mock.
+ * @throws UserError `bad-option` if `setup` has installed fake timers
+ */
+export function reclaimTime(patches: Patches): void {
+  if (areTimersFake()) throw createFakeTimersError()
+  reclaimDate(patches)
 }
 
 /** Calls `run.execute` with each body in the context of its call. It requires `withSchedulerRuntime`. */

@@ -12,6 +12,7 @@ import { realDateNow } from '../../runtime/real-time.ts'
 import { isPoll } from './background.ts'
 import { BackgroundWork } from './background-work.ts'
 import { RaceClock } from './clock.ts'
+import { runOutside } from './context.ts'
 import type { RaceFaultKind } from './faults.ts'
 import { type Footprint, sharedMemory } from './footprint.ts'
 import { IoBarrier } from './io-barrier.ts'
@@ -26,6 +27,12 @@ import type { DelegatingStrategy, RunQuestion, StepChoice } from './types.ts'
 /** Creates a run in the phase `setup`. */
 export function createRun(settings: RunSettings): ManagedRun {
   return new ScheduledRun(settings)
+}
+
+/** Returns the date of code outside any run, if a test has mocked it. */
+function readMockedDate(): number | undefined {
+  const [beforeMs, dateMs, afterMs] = [realDateNow(), runOutside(() => Date.now?.()), realDateNow()]
+  return dateMs < beforeMs || dateMs > afterMs ? dateMs : undefined
 }
 
 class ScheduledRun extends RunRecord implements LoopedRun {
@@ -59,7 +66,7 @@ class ScheduledRun extends RunRecord implements LoopedRun {
     super()
     this.settings = settings
     this.callClock = new RaceClock(() => this.nowMs, settings.clockMotion)
-    if (settings.startDateMs !== undefined) this.#startClock()
+    if (settings.startDateMs !== undefined && readMockedDate() === undefined) this.#startClock()
   }
 
   on(event: RunEvent, listener: () => void): void {
@@ -195,7 +202,7 @@ class ScheduledRun extends RunRecord implements LoopedRun {
   }
 
   #startClock(): void {
-    this.callClock.startMs = this.settings.startDateMs ?? realDateNow()
+    this.callClock.start(this.settings.startDateMs ?? realDateNow(), readMockedDate())
     this.clock = this.callClock
   }
 
@@ -211,7 +218,7 @@ class ScheduledRun extends RunRecord implements LoopedRun {
   }
 
   async takeStep(step: PendingStep): Promise<void> {
-    if (step.readsRealClock) await this.callClock.awaitDatabase()
+    if (step.readsRealClock) await this.callClock.awaitDatabase(step.formatStatement)
     this.#fire(step, this.queue.describe(step), false)
   }
 
@@ -231,7 +238,7 @@ class ScheduledRun extends RunRecord implements LoopedRun {
     onChoice?.(step)
     const joiners = [...enabled.entries()].filter(([, other]) => other !== step && mayJoinTick(step.kind, other.kind))
     const offsets = joiners.map(([position]) => strategy.chooseOffset?.(choices[position] as StepChoice))
-    if (step.readsRealClock) await this.callClock.awaitDatabase()
+    if (step.readsRealClock) await this.callClock.awaitDatabase(step.formatStatement)
     this.#fire(step, choices[index] as StepChoice, enabled.length > 1)
     for (const [position, other] of joiners) {
       const offset = offsets.shift()

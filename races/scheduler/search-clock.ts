@@ -42,9 +42,10 @@ export class SearchClock {
    * Waits for the real clock to pass a run's readings, since generators of IDs may refuse a clock that goes back.
    * @returns whether the run has crossed into another second, and would probably not do so again
    */
-  async endRun({ startMs, driftMs, hasDatabase }: RaceClock): Promise<boolean> {
+  async endRun({ startMs, mockOffsetMs, driftMs, hasDatabase }: RaceClock): Promise<boolean> {
     const lastMs = startMs + driftMs
     this.#hasDatabase ||= hasDatabase
+    if (mockOffsetMs !== undefined) return false
     this.#spanMs = driftMs === 0 ? 0 : lastMs - this.#beganMs
     if (driftMs > 0) await waitUntilDate(Math.min(lastMs, realDateNow() + maxLeadMs))
     return driftMs < maxAlignedMs && roundToSecond(lastMs) > startMs
