@@ -49,3 +49,8 @@ export type RaceAdapter = (environment: AdapterEnvironment) => AdapterSession
 
 /** The placeholder for an expired value in a snapshot. It matches any value, and also an absent one. */
 export const expiredValue = '<expired>'
+
+/** The member of an updated row that holds the row as `setup` left it. */
+export const beforeKey = '<before>'
+/** The only member of the object that stands for a deleted row. It holds the row as `setup` left it. */
+export const deletedKey = '<deleted>'

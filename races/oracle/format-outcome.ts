@@ -4,8 +4,9 @@ import type { Json } from '../../core/json.ts'
 import { formatValue } from '../../core/text/format-value.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { clip } from '../../core/text/text.ts'
+import { beforeKey } from '../adapters/adapter.ts'
 import { isEffectName } from './effects.ts'
-import { elementsOf, errorOf, isJsonObject, type RaceOutcome } from './outcome.ts'
+import { elementsOf, errorOf, isJsonObject, type RaceOutcome, unorderedKey } from './outcome.ts'
 import { isWithinPath, type RaceOutcomePattern } from './outcome-pattern.ts'
 
 export interface FormattedDifference {
@@ -52,7 +53,9 @@ export function formatDifference(outcome: RaceOutcome, patterns: readonly RaceOu
       return result === null && showsAll ? [] : [`${name} = ${formatJson(shown)}`]
     }
     const formatState = (name: string): string => {
-      const [value = null, ...counterparts] = [state, ...others.map((other) => other.state)].map((all) => all[name] ?? null)
+      const versions = [state, ...others.map((other) => other.state)].map((all) => all[name] ?? null)
+      const [value = null, ...counterparts] = name.startsWith('table ') ? omitOldRows(versions, name, isGenerated) : versions
+      if (name.startsWith('table ') && elementsOf(value)?.length === 0) return `${name} as after setup`
       if (isEffectName(name)) return `${name} ${formatEffects(value, counterparts, name, isGenerated)}`
       const listShown = (): number[] => (isCrossed(name) ? [...(elementsOf(value) ?? []).keys()] : listRows(name))
       return `${name} = ${formatData(value, counterparts, name, isGenerated, listShown, others === serial)}`
@@ -73,6 +76,14 @@ export function formatDifference(outcome: RaceOutcome, patterns: readonly RaceOu
     ),
     names: [...new Set([...differing, ...Object.keys(outcome.state).filter(isCrossed)])],
   }
+}
+
+/** Removes the old versions of updated rows from the tables of several outcomes, unless only they tell the first table from another. */
+function omitOldRows(tables: readonly Json[], name: string, isGenerated: GeneratedTest): readonly Json[] {
+  const omit = (row: Json): Json => Object.fromEntries(Object.entries(row as object).filter(([column]) => column !== beforeKey))
+  const reduced = tables.map((table) => (elementsOf(table) === undefined ? table : { [unorderedKey]: elementsOf(table)?.map(omit) ?? [] }))
+  const isAlike = (all: readonly Json[], i: number): boolean => countDifferences(all[0] ?? null, all[i] ?? null, name, isGenerated) === 0
+  return tables.some((_, i) => isAlike(reduced, i) && !isAlike(tables, i)) ? tables : reduced
 }
 
 /**
@@ -164,7 +175,10 @@ function countDifferences(a: Json, b: Json, path: string, isGenerated: Generated
   }
   if (!isJsonObject(a) || !isJsonObject(b)) return Number(a !== b && (a === null || b === null || !isGenerated(path)))
   const names = [...new Set([...Object.keys(a), ...Object.keys(b)])]
-  return names.reduce((sum, name) => sum + countDifferences(a[name] ?? null, b[name] ?? null, `${path}.${name}`, isGenerated), 0)
+  return names.reduce(
+    (sum, name) => sum + countDifferences(a[name] ?? null, b[name] ?? null, name === beforeKey ? path : `${path}.${name}`, isGenerated),
+    0,
+  )
 }
 
 function isShort(value: Json): boolean {

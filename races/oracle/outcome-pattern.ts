@@ -4,7 +4,7 @@
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Json } from '../../core/json.ts'
-import { expiredValue } from '../adapters/adapter.ts'
+import { beforeKey, deletedKey, expiredValue } from '../adapters/adapter.ts'
 import { isIssued } from './id-origin.ts'
 import { findConflictingPaths, findMaximumMatching, isSatisfiable, type MatchConditions } from './matching.ts'
 import { elementsOf, isJsonObject, type RaceOutcome, type RunClock, thrownKey, unorderedKey } from './outcome.ts'
@@ -39,6 +39,9 @@ const fraction = /^-?\d{1,9}\.\d+(e-\d+)?$/
  * unless their generator is known.
  */
 const minUniqueIdLength = 6
+
+/** The variation of a value that `setup` has stored, such as a numbered email address. No race can hide in the words that vary. */
+const fixtureVariation = { isUnique: false, isFraction: false, shapes: [] }
 
 export class RaceOutcomePattern {
   readonly outcome: RaceOutcome
@@ -123,6 +126,7 @@ export class RaceOutcomePattern {
 
   /** Returns whether an outcome differs at a place in the number or the kinds of its values, or only in the values. */
   #comparePlace(place: Place, actual: RaceOutcome): 'structure' | 'values' | 'equal' {
+    if (place.isKeptIn?.(this.outcome) && place.isKeptIn(actual)) return 'equal'
     const [own, other] = [place.read(this.outcome), place.read(actual)]
     const [expected, values] = [own.filter(isScalar), other.filter(isScalar)]
     if (own.length !== other.length || expected.length !== values.length) return 'structure'
@@ -194,9 +198,22 @@ export class RaceOutcomePattern {
   }
 
   #compileObject(value: Readonly<Record<string, Json>>, place: Place): ValuePattern {
-    const members = Object.entries(value).map(([name, member]) => ({ name, ...this.#compileEntry(name, member, place) }))
+    const { [beforeKey]: before, ...own } = value
+    const members = Object.entries(own).map(([name, member]) => ({
+      name,
+      ...this.#compileEntry(name, member, place),
+      isKept: keeps(value, name),
+    }))
+    // A generated key does not say which row was updated, so the old version must match too.
+    const origin =
+      before !== undefined && members.some(({ isKept, member }) => isKept && !isExact(member))
+        ? this.#compile(before, place.member(beforeKey))
+        : undefined
     const entries = members.map(({ entry }) => entry)
-    if (entries.every(isExact)) return createLiteral(value)
+    const hasVaryingFixture = members.some(
+      ({ name, isKept, place }) => isKept && isScalar(value[name] as Json) && !place.words().stable.has(String(value[name])),
+    )
+    if (entries.every(isExact) && !hasVaryingFixture) return createLiteral(value)
     if (!members.every(({ key }) => isExact(key)))
       return {
         match: (other, clock, conditions) => isJsonObject(other) && matchUnordered(entries, Object.entries(other), clock, conditions),
@@ -204,8 +221,12 @@ export class RaceOutcomePattern {
     return {
       match: (other, clock, conditions) =>
         isJsonObject(other) &&
-        members.every(({ name, member }) => Object.hasOwn(other, name) && member.match(other[name] as Json, clock, conditions)) &&
-        Object.keys(other).length === members.length,
+        members.every(
+          ({ name, member, isKept }) =>
+            (isKept && keeps(other, name)) || (Object.hasOwn(other, name) && member.match(other[name] as Json, clock, conditions)),
+        ) &&
+        listMembers(other).length === members.length &&
+        (origin?.match(other[beforeKey] ?? null, clock, conditions) ?? true),
     }
   }
 
@@ -222,7 +243,8 @@ export class RaceOutcomePattern {
   /** Splits a value into literal text and holes. */
   #split(value: Scalar, place: Place): readonly (string | TextHole)[] {
     const parts = place.split(value, this.outcome.clock, this.#ids)
-    const field = this.#varying?.get(place.name)
+    const isMasked = place.isFixture && !place.isKey && (typeof value === 'string' || parts.every((part) => typeof part === 'string'))
+    const field = this.#varying?.get(place.name) ?? (isMasked ? fixtureVariation : undefined)
     return field === undefined ? parts : maskVaryingWords(value, parts, field, place.words(), place.isKey)
   }
 
@@ -288,7 +310,7 @@ export function isWithinPath(path: string, outer: string): boolean {
 }
 
 /** The position of a place within an outcome. */
-type PlaceAddress = Pick<Place, 'part' | 'path' | 'field' | 'isKey' | 'read'>
+type PlaceAddress = Pick<Place, 'part' | 'path' | 'field' | 'isKey' | 'isFixture' | 'read'>
 
 /** The values at one path, such as a column of a table, in each run of a serial order. */
 class Place {
@@ -298,6 +320,10 @@ class Place {
   readonly field: string
   /** Whether the values are the names of the members at `path`. */
   readonly isKey: boolean
+  /** Whether the values are those that `setup` has left in an updated or deleted row. */
+  isFixture: boolean
+  /** Returns whether the place is a column that an outcome has changed in no row. Only the place of a member has this function. */
+  isKeptIn: ((outcome: RaceOutcome) => boolean) | undefined
   /** Returns the values of an outcome at this place. */
   readonly read: (outcome: RaceOutcome) => readonly Json[]
   readonly #runs: readonly RaceOutcome[]
@@ -307,17 +333,18 @@ class Place {
   #samples: TextSamples | undefined
   #words: FieldSamples | undefined
 
-  constructor(runs: readonly RaceOutcome[], { part, path, field, isKey, read }: PlaceAddress) {
+  constructor(runs: readonly RaceOutcome[], { part, path, field, isKey, isFixture, read }: PlaceAddress) {
     this.#runs = runs
     this.part = part
     this.path = path
     this.field = field
     this.isKey = isKey
+    this.isFixture = isFixture
     this.read = read
   }
 
   static createRoot(runs: readonly RaceOutcome[], part: Place['part']): Place {
-    return new Place(runs, { part, path: '', field: '', isKey: false, read: (outcome) => [outcome[part]] })
+    return new Place(runs, { part, path: '', field: '', isKey: false, isFixture: false, read: (outcome) => [outcome[part]] })
   }
 
   /** The name by which a result refers to the place. */
@@ -331,7 +358,7 @@ class Place {
   }
 
   keys(): Place {
-    this.#keys ??= this.#descend((value) => (isJsonObject(value) ? Object.keys(value) : []), this.path, '', true)
+    this.#keys ??= this.#descend((value) => (isJsonObject(value) ? listMembers(value) : []), this.path, '', true)
     return this.#keys
   }
 
@@ -343,7 +370,12 @@ class Place {
     const select = (value: Json): Json[] =>
       isJsonObject(value) ? Object.keys(value).flatMap((key) => ((names?.test(key) ?? key === name) ? [value[key] as Json] : [])) : []
     const path = this.path === '' ? name : `${this.path}.${name === thrownKey ? 'message' : name}`
-    return getOrMake(this.#members, name, () => this.#descend(select, path, this.path === '' ? '' : name))
+    return getOrMake(this.#members, name, () => {
+      const member = this.#descend(select, name === beforeKey ? this.path : path, this.path === '' ? '' : name)
+      member.isFixture ||= name === beforeKey || name === deletedKey
+      member.isKeptIn = (outcome) => this.read(outcome).every((row) => keeps(row, name))
+      return member
+    })
   }
 
   samples(): TextSamples {
@@ -374,12 +406,23 @@ class Place {
   #descend(select: (value: Json) => readonly Json[], path: string, field: string, isKey = false): Place {
     const values = new WeakMap<RaceOutcome, readonly Json[]>()
     const read = (outcome: RaceOutcome): readonly Json[] => getOrMake(values, outcome, () => this.read(outcome).flatMap(select))
-    return new Place(this.#runs, { part: this.part, path, field, isKey, read })
+    return new Place(this.#runs, { part: this.part, path, field, isKey, isFixture: this.isFixture, read })
   }
 }
 
 function isScalar(value: Json): value is Scalar {
   return typeof value !== 'object'
+}
+
+/** Lists the names of an object's members, without the old version of an updated row. */
+function listMembers(value: Readonly<Record<string, Json>>): string[] {
+  return Object.keys(value).filter((name) => name !== beforeKey)
+}
+
+/** Returns whether a value is an updated row in which a column still has its old value. */
+function keeps(row: Json, column: string): boolean {
+  if (!isJsonObject(row) || !isJsonObject(row[beforeKey])) return false
+  return column in row && toCanonicalText(row[column] ?? null) === toCanonicalText(row[beforeKey][column] ?? null)
 }
 
 function collectIds({ results, state }: RaceOutcome): Set<string> {
@@ -427,7 +470,7 @@ function toCanonicalText(value: Json): string {
   if (rows !== undefined) return `${unorderedKey}[${rows.map(toCanonicalText).sort()}]`
   // This runs for every row of every schedule, so it delimits a key by its length instead of quoting it.
   let text = '{'
-  for (const key of Object.keys(value).sort()) text += `${key.length}:${key}${toCanonicalText(value[key] as Json)},`
+  for (const key of listMembers(value).sort()) text += `${key.length}:${key}${toCanonicalText(value[key] as Json)},`
   return `${text}}`
 }
 

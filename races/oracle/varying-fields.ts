@@ -132,7 +132,7 @@ export class VaryingFields {
 export function maskVaryingWords(
   value: Scalar,
   parts: TextParts,
-  field: FieldVariation,
+  field: Pick<FieldVariation, 'isUnique' | 'isWhole' | 'isFraction' | 'shapes'>,
   { stable }: FieldSamples,
   isKey: boolean,
 ): TextParts {

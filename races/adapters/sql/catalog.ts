@@ -57,6 +57,8 @@ export interface SqlRelation extends SqlObject {
   readonly parents: readonly (QualifiedName & { readonly cascades: boolean })[]
   /** The columns that are unique by themselves. */
   readonly keys: readonly string[]
+  /** The columns of the primary key, if the table has one. */
+  readonly primaryKey: readonly string[]
   readonly generators: readonly IdGenerator[]
 }
 

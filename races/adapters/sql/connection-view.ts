@@ -76,5 +76,5 @@ export class ConnectionView extends SqlDatabase {
 
 function describeTemporaryTable(table: QualifiedName): SqlRelation {
   const traits = { isStored: true, isTemporary: true, isRestricted: false, isIndirect: false, hasTriggers: false }
-  return { ...table, ...traits, source: '', parents: [], keys: [], generators: [] }
+  return { ...table, ...traits, source: '', parents: [], keys: [], primaryKey: [], generators: [] }
 }

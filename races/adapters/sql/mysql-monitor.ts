@@ -22,6 +22,7 @@ const catalogQueries = {
     'constraint_schema',
   ),
   keys: `${selectFrom('statistics', 'min(column_name) as name')} and non_unique = 0 group by 1, 2, index_name having count(*) = 1`,
+  primaryKeys: `${selectFrom('statistics', 'column_name as name')} and index_name = 'PRIMARY'`,
   counters: `${selectFrom('columns', 'column_name as name, data_type as type')} and extra like '%auto_increment%'`,
   settings: "select @@lower_case_table_names as folds, version() like '%MariaDB%' as isMariadb",
   functions: selectFrom('routines', 'routine_definition as source', 'routine_schema', 'routine_name'),
@@ -61,9 +62,8 @@ export class MysqlMonitor implements SqlMonitor {
 
   async readCatalog(): Promise<SqlCatalog> {
     const results = await Promise.all(Object.entries(catalogQueries).map(async ([name, sql]) => [name, await this.#query(sql)]))
-    const { tables, triggers, views, restrictions, links, keys, counters, functions, settings, triggerGrants } = Object.fromEntries(
-      results,
-    ) as Record<keyof typeof catalogQueries, Row[]>
+    const { tables, triggers, views, restrictions, links, keys, primaryKeys, counters, functions, settings, triggerGrants } =
+      Object.fromEntries(results) as Record<keyof typeof catalogQueries, Row[]>
     const relations = tables.map(({ s, t, type }): SqlRelation => {
       const own = (rows: readonly Row[]): Row[] => rows.filter((row) => row.s === s && row.t === t)
       const isStored = type !== 'VIEW' && type !== 'SEQUENCE'
@@ -85,6 +85,7 @@ export class MysqlMonitor implements SqlMonitor {
           cascades: Number(cascades) === 1,
         })),
         keys: own(keys).map(({ name }) => String(name)),
+        primaryKey: own(primaryKeys).map(({ name }) => String(name)),
         generators: own(isStored ? counters : []).map((column) => ({
           schema: String(s),
           name: String(t),

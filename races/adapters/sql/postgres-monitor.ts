@@ -95,6 +95,8 @@ const catalogQuery = `select set_config('search_path', '', true);
       where conrelid = c.oid)) as parents,
     array(select attname::text from pg_index join pg_attribute on attrelid = indrelid and attnum = indkey[0]
       where indrelid = c.oid and indisunique and indnatts = 1 and indpred is null) as keys,
+    array(select attname::text from pg_index join pg_attribute on attrelid = indrelid and attnum = any(indkey)
+      where indrelid = c.oid and indisprimary) as "primaryKey",
     to_json(array(select to_json(s) from sequences s where owner = c.oid order by name)) as generators
   from pg_class c join pg_namespace n on n.oid = relnamespace
   where ${isUserSchema} and relkind in ('r', 'p', 'v', 'm', 'f') order by 1, 2;

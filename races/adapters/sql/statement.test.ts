@@ -10,7 +10,8 @@ function table(name: string, properties: Partial<SqlRelation> = {}): SqlRelation
     isIndirect: false,
     hasTriggers: false,
     parents: [],
-    keys: ['id'],
+    primaryKey: [],
+  keys: ['id'],
     generators: [],
   }
   return { schema: 'app', name, ...plain, ...properties }

@@ -1,30 +1,50 @@
 /**
- * Provides the tables' part of a run's outcome.
+ * Provides the tables' part of a run's outcome. A table is read before the run's first statement that can change it, and again after the
+ * calls. The difference is its entry in the snapshot.
  *
- * The tables that the first run changes are in every snapshot. Any other table is in a snapshot only if that run has changed its rows.
- * So equal databases give equal snapshots, whichever schedules ran before, and tables that the calls never change are never read.
+ * The tables that the first run can change are *regular*: they have an entry even if it is empty, since the calls may restore the old
+ * values. Any other table has one only if its rows have changed. So a snapshot does not depend on which schedules ran before.
  */
-import { sortBy } from '../../../core/collections.ts'
+import { sortBy, uniqBy } from '../../../core/collections.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import type { Run } from '../../scheduler/run.ts'
 import { expiredValue } from '../adapter.ts'
-import type { ConnectionView, ResolvedAccess } from './connection-view.ts'
+import { listChangedRows, TableFollower } from './changed-rows.ts'
+import { ConnectionView, type ResolvedAccess } from './connection-view.ts'
 import type { SqlDatabase } from './database.ts'
-import { LargeTable, maxWholeRows, serializeRow } from './large-table.ts'
 import type { ParsedSql } from './statement.ts'
 import { identify, type StoredTable, type TableContents, TableReader } from './table-reader.ts'
 
+/** The most rows of a table that are read in every run. A table that grows beyond that gets a `TableFollower`. */
+const maxReadRows = 1000
+
+interface UsedTable extends StoredTable {
+  /**
+   * Whether the rows can be read only with the role, the tenant or the connection of a call. The initial rows would then depend on which
+   * call comes first. If such a table is regular, all of its rows therefore count as changed, apart from those of its baseline.
+   */
+  readonly dependsOnReader: boolean
+}
+
+interface TableReading extends TableContents {
+  /** If a `TableFollower` has read the table, the rows that are gone since its previous reading. `rows` are then only the new ones. */
+  readonly removed?: readonly object[]
+  readonly follower?: TableFollower
+}
+
 export class StoredTables {
   readonly #reader: TableReader = new TableReader()
-  /** The tables that every snapshot includes, keyed by label. It is `undefined` until the first snapshot. */
-  #regular: Map<string, StoredTable> | undefined
-  /** Maps the label of each table that has been read to its `LargeTable`, or to `null` if the table is small enough to store whole. */
-  readonly #large: Map<string, LargeTable | null> = new Map()
+  /** The regular tables, keyed by label. It is `undefined` until the first snapshot. */
+  #regular: Map<string, UsedTable> | undefined
+  /** The followers of the large tables, keyed by label. */
+  readonly #followers: Map<string, TableFollower> = new Map()
+  /** The rows of each large table that depends on its reader, as the first run left them, keyed by label. */
+  readonly #baselines: Map<string, readonly object[]> = new Map()
   /** The labels that fit several tables of one run. */
   readonly #ambiguous: Set<string> = new Set()
   /** The tables that this run has used and changed, keyed by `identify(table)`. */
-  readonly #used: Map<string, StoredTable> = new Map()
-  readonly #changed: Map<string, StoredTable & { initialRows?: string }> = new Map()
+  readonly #used: Map<string, UsedTable> = new Map()
+  readonly #changed: Map<string, UsedTable & { readonly initial?: TableReading }> = new Map()
   /** The tables whose writes the server has acknowledged in this run, keyed by `identify(table)`. */
   readonly #written: Set<string> = new Set()
   readonly #unseen: Set<string> = new Set()
@@ -44,8 +64,12 @@ export class StoredTables {
     this.#hasScratchTables ||= access.createsTemporaryTable
     await this.#reader.prepare(view, sql, access)
     const [used, changed] = [[...access.used, ...access.changed], access.changed].map((relations) =>
-      relations.map((relation) => ({ database: relation.isTemporary ? view : access.database, relation })),
-    ) as [StoredTable[], StoredTable[]]
+      relations.map((relation) => ({
+        database: relation.isTemporary ? view : access.database,
+        relation,
+        dependsOnReader: relation.isRestricted || relation.isTemporary === true || (access.database === view && !view.isInOuterTransaction),
+      })),
+    ) as [UsedTable[], UsedTable[]]
     for (const table of used) {
       if (this.#used.has(identify(table))) continue
       const taken = [...this.#used.values()].flatMap(listLabels)
@@ -54,13 +78,18 @@ export class StoredTables {
       // `setup` may create a new schema or database for every run.
       if (this.#regular?.has(this.#label(table))) this.#regular.set(this.#label(table), table)
     }
-    const fresh = changed.filter((table) => !this.#changed.has(identify(table)))
+    // Two clients may reach one table through different addresses.
+    const aliases = [...(this.#regular?.values() ?? [])].filter((table) =>
+      changed.some((other) => identify(other) !== identify(table) && this.#mayBeAlias(table, other)),
+    )
+    const fresh = uniqBy([...changed, ...aliases], identify).filter((table) => !this.#changed.has(identify(table)))
     for (const table of fresh) this.#changed.set(identify(table), table)
-    const isIrregular = (table: StoredTable): boolean => this.#regular?.has(this.#label(table)) === false
-    const wanted = fresh.filter((table) => isIrregular(table) || this.#large.get(this.#label(table))?.hasBaseline === false)
+    const isIrregular = (table: UsedTable): boolean => this.#regular?.has(this.#label(table)) === false
     // A read within a call's transaction could fix its snapshot too early.
-    for (const [table, { rows }] of await this.#read(wanted.filter(({ database }) => database !== view || view.isAvailable())))
-      if (rows !== undefined && isIrregular(table)) this.#changed.set(identify(table), { ...table, initialRows: serializeRows(rows) })
+    const wanted = fresh.filter(
+      (table) => !table.dependsOnReader || (isIrregular(table) && (table.database !== view || view.isAvailable())),
+    )
+    for (const [table, initial] of await this.#read(wanted, true)) this.#changed.set(identify(table), { ...table, initial })
   }
 
   /** Takes note of a statement that the server has acknowledged. */
@@ -71,67 +100,80 @@ export class StoredTables {
     if (!sql.isControl && (sql.changesSession || access.setsConfiguration)) await this.#reader.noteIdentity(view, access, true)
   }
 
-  /**
-   * Returns the rows to compare, by table. The first snapshot of a search only finds the tables, and must not be compared: it has just
-   * some rows of the large ones.
-   */
+  /** Returns the changed rows, by table. The first snapshot of a search must not be compared, since it lacks the baselines. */
   async snapshot(run: Run): Promise<Record<string, unknown>> {
-    const changed = [...this.#changed.values()].map((table) => [this.#label(table), table] as const)
-    const state: [string, unknown][] = []
-    for (const [table, contents] of await this.#read([...new Map([...(this.#regular ?? []), ...changed]).values()])) {
-      const { rows } = contents
+    const changed = new Map([...this.#changed.values()].map((table) => [this.#label(table), table]))
+    const untouched = [...(this.#regular ?? [])].filter(([label]) => !changed.has(label))
+    const state = new Map<string, unknown>(untouched.flatMap(([label, table]) => (table.dependsOnReader ? [] : [[label, new Set()]])))
+    for (const [table, contents] of await this.#read([
+      ...changed.values(),
+      ...untouched.flatMap(([, table]) => (table.dependsOnReader ? table : [])),
+    ])) {
+      const [{ rows }, { relation }, label] = [contents, table, this.#label(table)]
       const isWritten = this.#written.has(identify(table))
-      if (table.relation.isTemporary && this.#hasScratchTables) {
-        if (isWritten && rows?.length !== 0)
-          run.addUnseen(`temporary table ${table.relation.name}, which outlasts the call that creates it`)
+      if (relation.isTemporary && this.#hasScratchTables) {
+        if (isWritten && rows?.length !== 0) run.addUnseen(`temporary table ${relation.name}, which outlasts the call that creates it`)
         continue
       }
       if (isWritten && contents.unseen !== undefined) run.addUnseen(contents.unseen)
-      const initialRows = this.#changed.get(identify(table))?.initialRows
-      if (rows === undefined) state.push([this.#label(table), expiredValue])
-      else if (initialRows === undefined || initialRows !== serializeRows(rows))
-        state.push([this.#label(table), new Set(rows.map(encodeBinaryColumns))])
+      if (rows === undefined) {
+        state.set(label, expiredValue)
+        continue
+      }
+      if (this.#regular === undefined && table.dependsOnReader && rows.length > maxReadRows) this.#baselines.set(label, rows)
+      const removed = contents.removed ?? this.#changed.get(identify(table))?.initial?.rows ?? this.#baselines.get(label) ?? []
+      const key = relation.primaryKey.length > 0 ? relation.primaryKey : relation.keys.slice(0, 1)
+      const changes = listChangedRows({ added: rows.map(encodeBinaryColumns), removed: removed.map(encodeBinaryColumns) }, key)
+      if (changes.size > 0 || this.#regular?.has(label) !== false) state.set(label, changes)
     }
-    this.#regular ??= new Map(changed)
+    this.#regular ??= changed
     for (const what of this.#unseen) run.addUnseen(what)
-    return Object.fromEntries(sortBy(state, ([label]) => label))
+    return Object.fromEntries(sortBy([...state], ([label]) => label))
   }
 
-  #label(table: StoredTable): string {
+  #label(table: UsedTable): string {
     return listLabels(table).find((label) => !this.#ambiguous.has(label)) as string
   }
 
-  /** Reads the rows of the tables, and omits tables that no longer exist. */
-  async #read(tables: readonly StoredTable[]): Promise<[StoredTable, TableContents][]> {
-    const found: [StoredTable, TableContents][] = []
-    const batches = new Map<SqlDatabase, StoredTable[]>()
-    const add = (table: StoredTable, contents: TableContents): void => {
-      const { rows } = contents
-      const large = rows && getOrMake(this.#large, this.#label(table), () => (rows.length > maxWholeRows ? new LargeTable() : null))
-      found.push([table, large && this.#regular ? { ...contents, rows: large.replace(rows, table.relation) } : contents])
+  /** Whether one run has used tables of this schema and name in several databases, which may be one. */
+  #mayBeAlias(table: UsedTable, other: UsedTable): boolean {
+    const [, qualified = ''] = listLabels(table)
+    return this.#ambiguous.has(qualified) && listLabels(other).includes(qualified) && !(table.database instanceof ConnectionView)
+  }
+
+  /**
+   * Reads the rows of the tables, and omits tables that no longer exist.
+   * @param isInitial whether this is the first reading of the tables in a run. The second uses the same method.
+   */
+  async #read(tables: readonly UsedTable[], isInitial = false): Promise<[UsedTable, TableReading][]> {
+    const found: [UsedTable, TableReading][] = []
+    const batches = new Map<SqlDatabase, UsedTable[]>()
+    const follow = async (table: UsedTable, follower: TableFollower): Promise<void> => {
+      this.#followers.set(this.#label(table), follower)
+      const { added, removed } = await follower.readChanges(table.database, table.relation)
+      found.push([table, { rows: added, removed, follower }])
     }
     for (const table of tables) {
-      const { database, relation } = table
-      const large = this.#large.get(this.#label(table))
-      if (!this.#reader.isPlain(table)) {
+      const { database } = table
+      const follower = isInitial ? this.#followers.get(this.#label(table)) : this.#changed.get(identify(table))?.initial?.follower
+      if (!this.#reader.isPlain(table) && (isInitial || follower === undefined)) {
         const contents = await this.#reader.read(table)
-        if (contents !== undefined) add(table, contents)
+        if (contents !== undefined) found.push([table, contents])
         continue
       }
-      const current = (await database.loadCatalog()).find(relation)
-      if (current === undefined) continue
-      if (large) found.push([table, { rows: await large.follow(database, current) }])
-      else getOrMake(batches, database, () => []).push(table)
+      const relation = (await database.loadCatalog()).find(table.relation)
+      if (relation === undefined) continue
+      if (follower !== undefined) await follow({ ...table, relation }, follower)
+      else getOrMake(batches, database, () => []).push({ ...table, relation })
     }
     for (const [database, batch] of batches) {
-      const limit = this.#regular === undefined ? maxWholeRows + 1 : undefined
-      const contents = await database.use((monitor) =>
-        monitor.readTables(
-          batch.map(({ relation }) => relation),
-          limit,
-        ),
-      )
-      for (const [i, table] of batch.entries()) add(table, { rows: contents[i] as object[] })
+      const relations = batch.map(({ relation }) => relation)
+      const contents = await database.use((monitor) => monitor.readTables(relations, isInitial ? maxReadRows + 1 : undefined))
+      for (const [i, table] of batch.entries()) {
+        const rows = contents[i] as object[]
+        if (isInitial && rows.length > maxReadRows) await follow(table, new TableFollower())
+        else found.push([table, { rows }])
+      }
     }
     return found
   }
@@ -146,8 +188,4 @@ function listLabels({ database, relation: { schema, name } }: StoredTable): stri
 function encodeBinaryColumns(row: object): object {
   if (!Object.values(row).some(Buffer.isBuffer)) return row
   return Object.fromEntries(Object.entries(row).map(([column, value]) => [column, Buffer.isBuffer(value) ? value.toString('hex') : value]))
-}
-
-function serializeRows(rows: readonly object[]): string {
-  return String(rows.map(serializeRow).sort())
 }

@@ -9,9 +9,9 @@
  */
 import { getOrMake } from '../../../core/get-or-make.ts'
 import type { SqlRelation } from './catalog.ts'
+import { serializeRow } from './changed-rows.ts'
 import { ConnectionView, type ResolvedAccess } from './connection-view.ts'
 import type { SqlDatabase, SqlViewpoint, TableSlice } from './database.ts'
-import { serializeRow } from './large-table.ts'
 import type { ParsedSql } from './statement.ts'
 
 export interface StoredTable {

@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto'
 import { thrownText } from '../../../core/errors.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import type { Run } from '../../scheduler/run.ts'
-import { LargeTable, maxWholeRows, serializeRow } from '../sql/large-table.ts'
+import { listChangedRows } from '../sql/changed-rows.ts'
 import type { ParsedSql } from '../sql/statement.ts'
 
 export type SqliteRow = Record<string, unknown>
@@ -26,6 +26,7 @@ interface EmbeddedTable {
   readonly rows: readonly SqliteRow[]
   /** The `INTEGER PRIMARY KEY` column, whose value SQLite chooses unless an insert gives it. */
   readonly key: string | undefined
+  readonly primaryKey: readonly string[]
   /** Maps each foreign key column to the table that it references. */
   readonly parents: ReadonlyMap<string, string>
 }
@@ -48,7 +49,7 @@ export class ChangedTables {
   readonly #writers: Map<SqliteConnection, boolean> = new Map()
   readonly #databases: WatchedDatabase[] = []
   readonly #inserts: ParsedSql[] = []
-  /** The labels of the tables that the first run changed. They are in every snapshot, since a write may store the old value by chance. */
+  /** The labels of the tables that the first run changed. They are in every snapshot, so that a run without changes has an empty entry. */
   #regular: ReadonlySet<string> | undefined
 
   beginRun(): void {
@@ -87,9 +88,8 @@ export class ChangedTables {
           for (let i = 2; labels.has(label); i++) label = `table ${name} (${i})`
           labels.add(label)
           const [before, after] = [initial.get(name)?.rows ?? [], current.get(name)]
-          if (after === undefined) state[label] = '<dropped>'
-          else if (this.#regular?.has(label) || serializeRow(before) !== serializeRow(after.rows))
-            state[label] = new Set(selectRows(before, replaceKeys(name, after, tokens), after.key))
+          const changes = after && listChangedRows({ added: replaceKeys(name, after, tokens), removed: before }, after.primaryKey)
+          if (changes?.size !== 0 || this.#regular?.has(label)) state[label] = changes ?? '<dropped>'
         }
       })
     this.#regular ??= new Set(Object.keys(state))
@@ -154,19 +154,21 @@ async function readTables(reader: SqliteReader, schema: string): Promise<Embedde
   const from = 'from pragma_table_list t'
   const where = `where t.schema = ${quote(schema, "'")} and t.type in ('table', 'virtual') and t.name not like 'sqlite\\_%' escape '\\'`
   const keys = await reader.query(
-    `select t.name, case when count(c.name) = 1 and lower(c.type) = 'integer' and not t.wr then c.name end as key
+    `select t.name, case when count(c.name) = 1 and lower(c.type) = 'integer' and not t.wr then c.name end as key,
+       json_group_array(c.name) filter (where c.pk) as columns
      ${from} left join pragma_table_info(t.name, t.schema) c on c.pk > 0 ${where} group by t.name`,
   )
   const references = await reader.query(
     `select t.name, f."from" as child, lower(f."table") as parent ${from}, pragma_foreign_key_list(t.name, t.schema) f ${where}`,
   )
   const tables = new Map<string, EmbeddedTable>()
-  for (const { name, key } of keys) {
+  for (const { name, key, columns } of keys) {
     const rows = await reader.query(`select * from ${quote(schema, '"')}.${quote(String(name), '"')}`)
     const parents = references.flatMap((one) => (one['name'] === name ? [[String(one['child']), String(one['parent'])] as const] : []))
     tables.set(String(name).toLowerCase(), {
       rows: rows.map((row) => mapColumns(row, encodeBlob)),
       key: typeof key === 'string' ? key : undefined,
+      primaryKey: JSON.parse(String(columns)) as string[],
       parents: new Map(parents),
     })
   }
@@ -186,14 +188,6 @@ function replaceKeys(name: string, { rows, key, parents }: EmbeddedTable, tokens
   const replace = (value: unknown, column: string): unknown =>
     tokens.get(parents.get(column) ?? (column === key ? name : ''))?.get(value) ?? value
   return rows.map((row) => mapColumns(row, replace))
-}
-
-/** Returns all rows of a small table, and the changed rows of a large one. */
-function selectRows(before: readonly SqliteRow[], after: readonly SqliteRow[], key = ''): readonly object[] {
-  if (before.length <= maxWholeRows) return after
-  const table = new LargeTable()
-  table.replace(before, { keys: [key] })
-  return table.replace(after, { keys: [key] })
 }
 
 function mapColumns(row: SqliteRow, convert: (value: unknown, column: string) => unknown): SqliteRow {

@@ -131,9 +131,9 @@ export class PgliteConnection implements LockMonitor {
     const relations = await this.#listTables()
     const contents = await this.database.use((monitor) => monitor.readTables(relations))
     return new Map(
-      relations.map(({ schema, name, isRestricted }, i) => {
+      relations.map(({ schema, name, isRestricted, primaryKey }, i) => {
         if (isRestricted) run.addUnseen(`the rows of table ${name} that the current role cannot see`)
-        const table = { rows: contents[i] as SqliteRow[], key: undefined, parents: new Map<string, string>() }
+        const table = { rows: contents[i] as SqliteRow[], key: undefined, primaryKey, parents: new Map<string, string>() }
         // `setup` may create a new schema for every run.
         const isAmbiguous = relations.some((other) => other.name === name && other.schema !== schema)
         return [isAmbiguous ? `${schema}.${name}` : name, table]
