@@ -56,17 +56,17 @@ async function searchCalls(given: GivenRaceOptions, callerFiles: readonly string
   const options = withPrintedProgress('checkRaces', resolveRaceOptions(given))
   const coverage = new SearchCoverage(options)
   const watched = { ...options, calls: coverage.watchCalls() }
-  const found = await withExecutor(watched, callerFiles, (executor) =>
-    new RaceSearch(options, executor, coverage).run().catch((error: unknown) => {
+  return withExecutor(watched, callerFiles, async (executor) => {
+    const found = await new RaceSearch(options, executor, coverage).run().catch((error: unknown) => {
       if (!(error instanceof ElapsedTimeError)) throw error
       executor.movingTime.forbid()
       coverage.untested.add(
         'Time stood still between steps, because the serial outcomes differ if it moves; give check or observe to let it move.',
       )
       return new RaceSearch(options, executor, coverage).run()
-    }),
-  )
-  return 'problem' in found ? describeRace(found) : found
+    })
+    return 'problem' in found ? describeRace(found) : found
+  })
 }
 
 interface FailedExecution {
@@ -220,7 +220,11 @@ class RaceSearch {
     const { run, outcome } = execution
     const hasEarlyExpiry = run.log.some(({ text }) => / expires early\b/.test(text))
     const notes = [
-      ...(again === null ? ['The failure did not occur again on replay, so something is nondeterministic or not controlled.'] : []),
+      ...(again === null
+        ? [
+            'The failure did not occur again on replay, so something is nondeterministic or not controlled, such as a parallel test that uses the same data.',
+          ]
+        : []),
       ...(hasEarlyExpiry
         ? ['A key expires early here, as it does if a call pauses or the key is old. Set maxPause: 0 to rule that out.']
         : []),

@@ -4,6 +4,7 @@ import { Patches } from '../runtime/patches.ts'
 import { realDateNow } from '../runtime/real-time.ts'
 import { AdapterSet } from './adapters/adapter-set.ts'
 import { clientAdapters, lowLevelAdapters } from './adapters/adapters.ts'
+import type { TestTransaction } from './adapters/test-transaction.ts'
 import { ignoreRejectionsAfterFaults, runAttempts } from './attempts.ts'
 import { type AnyRaceOptions, recoveryName } from './options.ts'
 import { groupEffects } from './oracle/effects.ts'
@@ -107,6 +108,10 @@ export class RaceExecutor {
     this.#backgroundRounds = new ReplayMark('*', options.replay)
     this.#clock = new SearchClock(this.movingTime)
     this.#adapters = new AdapterSet(origins, options.signal)
+  }
+
+  get testTransaction(): TestTransaction {
+    return this.#adapters.testTransaction
   }
 
   /** Installs the adapters. `close` must follow, even if this throws. */

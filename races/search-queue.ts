@@ -20,7 +20,7 @@ const stragglers = new Map<Promise<unknown>, readonly string[]>()
 let idleExecutor: RaceExecutor | undefined
 
 /** Calls `search` with an open executor, after all earlier searches have ended. */
-export function withExecutor<T>(
+export function withExecutor<T extends object>(
   options: AnyRaceOptions,
   origins: readonly string[],
   search: (executor: RaceExecutor) => Promise<T>,
@@ -30,7 +30,7 @@ export function withExecutor<T>(
     const executor = new RaceExecutor(options, origins)
     try {
       executor.open()
-      return await search(executor)
+      return await executor.testTransaction.annotate(search(executor), options.signal)
     } finally {
       await executor.close().finally(() => executor.straggler && addStraggler(executor.straggler, origins))
     }

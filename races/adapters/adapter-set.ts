@@ -6,12 +6,14 @@ import { runOutside, setAdoptingRun } from '../scheduler/context.ts'
 import type { Run } from '../scheduler/run.ts'
 import type { AdapterSession, IdTracking, RaceAdapter } from './adapter.ts'
 import { ProjectModules } from './project-modules.ts'
+import { TestTransaction } from './test-transaction.ts'
 
 /** The adapters of one search or check. */
 export class AdapterSet {
   readonly patches: Patches = new Patches()
   readonly modules: ProjectModules
   readonly cancellation: SearchCancellation
+  readonly testTransaction: TestTransaction = new TestTransaction()
   /** The promise of the latest call to the sessions' methods, such as `beginRun` or `snapshot`. */
   sessionWork: Promise<unknown> = Promise.resolve()
   readonly #sessions: AdapterSession[] = []
@@ -51,6 +53,7 @@ export class AdapterSet {
   endRun(run: Run): Promise<void> {
     setAdoptingRun(null)
     run.end()
+    this.testTransaction.add(run)
     return this.forEachSession((session) => session.endRun?.(run))
   }
 

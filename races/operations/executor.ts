@@ -9,6 +9,7 @@ import { divertMethods, Patches } from '../../runtime/patches.ts'
 import { nextTurn, realDateNow } from '../../runtime/real-time.ts'
 import { AdapterSet } from '../adapters/adapter-set.ts'
 import { clientAdapters, lowLevelAdapters } from '../adapters/adapters.ts'
+import type { TestTransaction } from '../adapters/test-transaction.ts'
 import { raceDefaults } from '../executor.ts'
 import { groupEffects } from '../oracle/effects.ts'
 import { copyError, copyValue, type RaceOutcome } from '../oracle/outcome.ts'
@@ -119,6 +120,10 @@ export class ScenarioExecutor {
   get latencyMs(): number {
     // A lock at a server is a lease, which a longer delay would break by design.
     return this.plan.latency ?? (this.usesServers ? raceDefaults.latency : raceDefaults.maxPause)
+  }
+
+  get testTransaction(): TestTransaction {
+    return this.#adapters.testTransaction
   }
 
   /** Installs the adapters. `close` must follow, even if this throws. */

@@ -64,7 +64,8 @@ export function searchOperations(given: GivenOperationsOptions, origins: readonl
     const executor = new ScenarioExecutor(plan, origins)
     try {
       executor.open()
-      return await runOutside(() => new OperationsSearch(plan, executor).run(replay))
+      const search = runOutside(() => new OperationsSearch(plan, executor).run(replay))
+      return await executor.testTransaction.annotate(search, plan.signal)
     } finally {
       await executor.close()
     }

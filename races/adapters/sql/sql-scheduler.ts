@@ -12,6 +12,7 @@ import { type OperationControl, scheduleOperation } from '../../scheduler/operat
 import type { LockMonitor, Run, RunCall, ServerOperation } from '../../scheduler/run.ts'
 import type { AdapterSession, IdTracking } from '../adapter.ts'
 import { recordConnectionUse } from '../shared-connections.ts'
+import { recordStatement } from '../test-transaction.ts'
 import { type CommitPlan, isCompound, planCommit, planSchemaCommit, removeCommit } from './commit-plan.ts'
 import { type ConnectionState, createConnectionState } from './connection-state.ts'
 import type { ResolvedAccess } from './connection-view.ts'
@@ -324,6 +325,7 @@ export class SqlScheduler implements AdapterSession {
       const wasInTransaction = client.isInTransaction()
       const commits = footprint.mayCommit()
       connection.ownsTransaction ||= !wasInTransaction
+      if (sql !== null) recordStatement(call, connection, !connection.ownsTransaction)
       if (connection.ownsTransaction || sql?.takesSessionLock) connection.owner ??= call
       const isLagging = sql !== null && !request.isStream && (await this.#guard(replica.prepareQuery(call, connection, sql, entry.text)))
       const access = await this.#prepareTables(call.run, connection, sql, request.text)

@@ -11,7 +11,7 @@ function table(name: string, properties: Partial<SqlRelation> = {}): SqlRelation
     hasTriggers: false,
     parents: [],
     primaryKey: [],
-  keys: ['id'],
+    keys: ['id'],
     generators: [],
   }
   return { schema: 'app', name, ...plain, ...properties }

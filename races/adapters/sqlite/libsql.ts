@@ -10,6 +10,7 @@ import { currentCall } from '../../scheduler/context.ts'
 import { refuseIfFenced } from '../../scheduler/fence.ts'
 import type { RunCall } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
+import { recordStatement } from '../test-transaction.ts'
 import type { ChangedTables, SqliteConnection, SqliteRow } from './changed-tables.ts'
 import { scheduleStatement } from './statements.ts'
 
@@ -53,6 +54,7 @@ export function adaptLibsql({ patches, onModule }: AdapterEnvironment, tables: C
             if (call === undefined) return (name !== 'rollback' && refuseIfFenced()) || perform()
             const reader = getOrMake(readers, this, () => createReader(libsql, this))
             const send = async (): Promise<unknown> => {
+              recordStatement(call, this, prototype === libsql.Sqlite3Transaction.prototype && !transactions.has(this))
               const result = await perform()
               if (name !== 'transaction') return result
               readers.set(result as LibsqlHandle, reader)

@@ -3,8 +3,9 @@
  * its database locked is tried again after a transaction has ended, until its busy timeout has passed in virtual time.
  */
 import type { OperationControl } from '../../scheduler/operation.ts'
-import type { LockMonitor, RunCall, ServerOperation } from '../../scheduler/run.ts'
+import type { LockMonitor, Run, RunCall, ServerOperation } from '../../scheduler/run.ts'
 import type { ParsedSql } from '../sql/statement.ts'
+import { recordStatement } from '../test-transaction.ts'
 import { readBusyTimeout, type SqliteConnection } from './changed-tables.ts'
 import { writesSqlite } from './statements.ts'
 
@@ -21,6 +22,8 @@ export class SqliteLockWaits implements LockMonitor {
   readonly #transactions: Map<SqliteConnection, OpenTransaction> = new Map()
   /** Maps each operation that waits for a lock to a function that lets it try again. */
   readonly #waiting: Map<ServerOperation, () => void> = new Map()
+  /** The latest run in which each connection was used. */
+  readonly #runs: WeakMap<SqliteConnection, Run> = new WeakMap()
 
   async areAllBlocked(operations: readonly ServerOperation[]): Promise<boolean> {
     return operations.every((operation) => this.#waiting.has(operation))
@@ -28,13 +31,17 @@ export class SqliteLockWaits implements LockMonitor {
 
   /** Performs a statement, and follows the transactions that it begins or ends. */
   async execute<T>(connection: SqliteConnection, sql: ParsedSql, control: OperationControl, perform: () => Promise<T>): Promise<T> {
+    const { call } = control.operation
+    const isFirst = this.#runs.get(connection) !== call.run
+    this.#runs.set(connection, call.run)
+    recordStatement(call, connection, isFirst && (await isInTransaction(connection)))
     const result = await this.#retryWhileLocked(connection, sql, control, perform)
     const open = this.#transactions.get(connection)
     if (open !== undefined) open.hasRead ||= sql.tokens.includes('from')
     const last = sql.verbs.findLast(
       (verb) => /^(begin|commit|end|close)$/.test(verb) || (verb === 'rollback' && !sql.tokens.includes('to')),
     )
-    if (last === 'begin') this.#transactions.set(connection, { call: control.operation.call, hasRead: false })
+    if (last === 'begin') this.#transactions.set(connection, { call, hasRead: false })
     else if (last !== undefined) this.#forget(connection)
     return result
   }
@@ -99,5 +106,15 @@ export class SqliteLockWaits implements LockMonitor {
     })
     if (isWoken) await pause('tries again', () => writesSqlite)
     return isWoken
+  }
+}
+
+/** The client does not expose the state of a connection, but SQLite refuses to set this pragma within a transaction, even to its value. */
+async function isInTransaction(connection: SqliteConnection): Promise<boolean> {
+  try {
+    await connection.query(`pragma synchronous = ${(await connection.query('pragma synchronous'))[0]?.['synchronous']}`)
+    return false
+  } catch (error) {
+    return /inside a transaction/.test(String(error))
   }
 }

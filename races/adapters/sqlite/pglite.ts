@@ -13,6 +13,7 @@ import { GeneratedIds } from '../sql/generated-ids.ts'
 import { notificationDelivery, sendsNotification } from '../sql/notifications.ts'
 import { fillParameters } from '../sql/postgres-values.ts'
 import { type ParsedSql, parseSql } from '../sql/statement.ts'
+import { recordStatement } from '../test-transaction.ts'
 import type { ChangedTables } from './changed-tables.ts'
 import { type Pglite, PgliteConnection, type PgliteHandle, type PgliteResult } from './pglite-connection.ts'
 import { isQuery, scheduleEmbedded } from './statements.ts'
@@ -138,6 +139,7 @@ export class PgliteSession implements AdapterSession {
     const text = fillParameters(statement.sql, statement.parameters)
     const describe = (result: T): string => describeResult(sql, result)
     const send = async (): Promise<T> => {
+      recordStatement(call, connection, !this.#used.has(connection) && connection.isInTransaction())
       if (!this.#used.has(connection)) {
         this.#used.add(connection)
         await connection.beginRun(run, this.#tables, this.#ids)
