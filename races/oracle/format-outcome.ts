@@ -6,7 +6,7 @@ import { plural } from '../../core/text/quantities.ts'
 import { clip } from '../../core/text/text.ts'
 import { beforeKey } from '../adapters/adapter.ts'
 import { isEffectName } from './effects.ts'
-import { elementsOf, errorOf, isJsonObject, type RaceOutcome, unorderedKey } from './outcome.ts'
+import { elementsOf, errorOf, isJsonObject, isTableName, type RaceOutcome, unorderedKey } from './outcome.ts'
 import { isWithinPath, type RaceOutcomePattern } from './outcome-pattern.ts'
 
 export interface FormattedDifference {
@@ -54,8 +54,8 @@ export function formatDifference(outcome: RaceOutcome, patterns: readonly RaceOu
     }
     const formatState = (name: string): string => {
       const versions = [state, ...others.map((other) => other.state)].map((all) => all[name] ?? null)
-      const [value = null, ...counterparts] = name.startsWith('table ') ? omitOldRows(versions, name, isGenerated) : versions
-      if (name.startsWith('table ') && elementsOf(value)?.length === 0) return `${name} as after setup`
+      const [value = null, ...counterparts] = isTableName(name) ? omitOldRows(versions, name, isGenerated) : versions
+      if (isTableName(name) && elementsOf(value)?.length === 0) return `${name} as after setup`
       if (isEffectName(name)) return `${name} ${formatEffects(value, counterparts, name, isGenerated)}`
       const listShown = (): number[] => (isCrossed(name) ? [...(elementsOf(value) ?? []).keys()] : listRows(name))
       return `${name} = ${formatData(value, counterparts, name, isGenerated, listShown, others === serial)}`

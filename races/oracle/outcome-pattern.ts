@@ -7,7 +7,7 @@ import type { Json } from '../../core/json.ts'
 import { beforeKey, deletedKey, expiredValue } from '../adapters/adapter.ts'
 import { isIssued } from './id-origin.ts'
 import { findConflictingPaths, findMaximumMatching, isSatisfiable, type MatchConditions } from './matching.ts'
-import { elementsOf, isJsonObject, type RaceOutcome, type RunClock, thrownKey, unorderedKey } from './outcome.ts'
+import { elementsOf, isJsonObject, isTableName, type RaceOutcome, type RunClock, thrownKey, unorderedKey } from './outcome.ts'
 import { isIdField, isSameOffset, type TextHole, TextSamples } from './text-pattern.ts'
 import { FieldSamples, type FieldVariation, maskVaryingWords, type Scalar, type VaryingFields } from './varying-fields.ts'
 
@@ -158,6 +158,13 @@ export class RaceOutcomePattern {
     const place = this.#state.find((one) => one.name === name)?.place.elements()
     const patterns = place === undefined ? [] : (elementsOf(this.outcome.state[name]) ?? []).map((row) => this.#compile(row, place))
     return pairRows(patterns, elementsOf(actual.state[name]) ?? [], actual.clock)
+  }
+
+  /** Returns the tables and collections in which an outcome has further changed rows, if its data differs in no other way. */
+  listTablesWithExtraRows(actual: RaceOutcome): readonly string[] {
+    const { expectedState, actualState } = this.compare(actual)
+    const hasOnlyExtraRows = (name: string): boolean => isTableName(name) && this.compareRows(name, actual).expected.length === 0
+    return [...expectedState, ...actualState].every(hasOnlyExtraRows) ? actualState : []
   }
 
   /** Returns whether a name of stored data fits one that has a generated part in this pattern. */

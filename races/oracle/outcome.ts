@@ -83,6 +83,11 @@ export function errorOf(result: Json | undefined): string | undefined {
   return isJsonObject(result) ? (result[thrownKey] as string | undefined) : undefined
 }
 
+/** Whether a name in the state of an outcome stands for the changed rows of a table or a collection. */
+export function isTableName(name: string): boolean {
+  return /^(table|collection) /.test(name)
+}
+
 export function isJsonObject(value: Json | undefined): value is Readonly<Record<string, Json>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

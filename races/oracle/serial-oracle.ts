@@ -38,7 +38,7 @@ import { OracleFindings } from './findings.ts'
 import { formatDifference } from './format-outcome.ts'
 import { LateRetryProbe } from './late-retry.ts'
 import { LateUnlockProbe } from './late-unlock.ts'
-import { errorOf, type RaceOutcome } from './outcome.ts'
+import { elementsOf, errorOf, isTableName, type RaceOutcome } from './outcome.ts'
 import { RaceOutcomePattern } from './outcome-pattern.ts'
 import { type CallPrecedence, describeReversal, listPrecedences, respectsPrecedences } from './real-time-order.ts'
 import { extendVariant, SerialRunner, type SerialVariant } from './serial-runs.ts'
@@ -87,6 +87,8 @@ const maxOrdersWithCheck = 24
 const repetitionsPerRound = 3
 /** The most further runs of a schedule that may show a field to vary. A field with few possible values often repeats by chance. */
 const maxProbes = 12
+/** The replays in which a schedule must change extra rows to be a race, if no other process has been seen to write. */
+const minReplaysForExtraRows = 3
 /**
  * The most variants of a serial order that run in advance, since there can be exponentially many. Further ones run only to explain an
  * outcome, up to `maxDeferredVariants` in a search.
@@ -111,6 +113,8 @@ export class SerialOracle {
   readonly #varying: VaryingFields = new VaryingFields()
   /** The effects and files whose structure differs between runs of one serial order, so that only their number can be compared. */
   readonly #counted: Set<string> = new Set()
+  /** The tables in which rows have changed in only some runs of one schedule. */
+  readonly #disturbed: Set<string> = new Set()
   /** The variants of serial runs that have yet to run. The key of each is its order and answers as JSON, as in `#samples`. */
   readonly #deferred: Map<string, SerialVariant> = new Map()
   /** The sets of calls, as JSON, without which the orders have run since the last `runSerialOrders`. */
@@ -157,6 +161,9 @@ export class SerialOracle {
     const names = this.#varying.all.flatMap(({ name, isFraction }) => (isFraction ? [] : name))
     return [
       ...[...this.#counted].map((name) => `the content of ${name}, which varies between serial runs`),
+      ...[...this.#disturbed].map(
+        (name) => `the rows of ${name} that change in only some runs of a schedule (written by a parallel test, or not reset by setup)`,
+      ),
       ...(names.length === 0 ? [] : [`the parts of ${names.join(', ')} that vary between serial runs (generated, or not reset by setup)`]),
     ]
   }
@@ -327,6 +334,7 @@ export class SerialOracle {
       for (const name of execution.conflicts) this.#findings.aborted.add(name)
     if (problem?.isMinor && ignoresMinor) return null
     if (problem?.kind !== 'outcome' && problem?.kind !== 'threw') return problem
+    if (await this.#explainByOtherWriter(execution)) return null
     const mayBeVariant =
       execution.run.hasExpiredKey || execution.run.backgroundWork.hasStartedJob || execution.run.backgroundWork.earlyPolls > 0
     if (mayBeVariant && (await this.#explainByVariant(execution))) return null
@@ -355,17 +363,13 @@ export class SerialOracle {
    */
   async #widenByReplay(execution: OrderedExecution): Promise<boolean> {
     if (this.#rules.hasCheck) return false
-    const { replay, run, outcome, precedences = [] } = execution
     let hasPassed = false
     const repeat = async (): Promise<RaceOutcome> => {
-      const settings = { expiryLimitMs: this.expiryLimitMs, startsTogether: run.startsTogether }
-      const again = await this.#executor.execute(new ReplayStrategy(replay), settings)
-      // A follow-up has the replay string of its schedule, but other steps.
-      const [steps, repeatedSteps] = [run, again.run].map(({ trace }) => String(trace.map(({ id }) => id)))
-      hasPassed ||= steps === repeatedSteps && this.#compare({ ...again, precedences }) === null
+      const [again, passes] = await this.#replay(execution)
+      hasPassed ||= passes
       return this.restrict(again.outcome)
     }
-    const outcomes = [this.restrict(outcome), await repeat()]
+    const outcomes = [this.restrict(execution.outcome), await repeat()]
     // The schedule may have met a rare value, which the serial runs have yet to show.
     for (let i = 0; hasPassed && i < maxProbes && this.#listVariations().length === 0; i++) await this.runSerialOrders()
     // A word of a varying field may be stable by chance in the few runs of an order.
@@ -378,6 +382,34 @@ export class SerialOracle {
     if (fresh.length > 0) await waitUntilNext(1000)
     const candidates = uniqBy([...fresh, ...this.#varying.all], ({ name }) => name)
     return this.#widen(await this.#selectVarying(candidates, outcomes, repeat), hasPassed)
+  }
+
+  /** Runs a schedule again, and returns that run and whether it passes with the same steps. */
+  async #replay({ replay, run, precedences = [] }: OrderedExecution): Promise<[again: RaceExecution, hasPassed: boolean]> {
+    const settings = { expiryLimitMs: this.expiryLimitMs, startsTogether: run.startsTogether }
+    const again = await this.#executor.execute(new ReplayStrategy(replay), settings)
+    // A follow-up has the replay string of its schedule, but other steps.
+    const [steps, repeatedSteps] = [run, again.run].map(({ trace }) => String(trace.map(({ id }) => id)))
+    return [again, steps === repeatedSteps && this.#compare({ ...again, precedences }) === null]
+  }
+
+  /**
+   * Returns whether a run fails only because of rows that its calls do not account for, such as those of a parallel test. That is so if it
+   * has a serial outcome apart from extra rows, and a replay passes in which every statement affects as many rows.
+   */
+  async #explainByOtherWriter(execution: OrderedExecution): Promise<boolean> {
+    const outcome = this.restrict(execution.outcome)
+    const tables = this.#listPatterns()
+      .filter((pattern) => this.#rules.ignoresResults || pattern.compare(outcome).results.length === 0)
+      .flatMap((pattern) => pattern.listTablesWithExtraRows(outcome))
+    const listCounts = ({ run }: RaceExecution): string => String(run.log.map(({ result = '' }) => /^[\d,]+ rows?\b/.exec(result)))
+    for (let i = 0; tables.length > 0 && i < (this.#disturbed.size > 0 ? maxProbes : minReplaysForExtraRows); i++) {
+      const [again, hasPassed] = await this.#replay(execution)
+      if (!hasPassed || listCounts(again) !== listCounts(execution)) continue
+      for (const name of tables) this.#disturbed.add(name)
+      return true
+    }
+    return false
   }
 
   /** Lists the fields that have differed between any two runs of a serial order, in parts that are still compared. */
@@ -559,6 +591,8 @@ export class SerialOracle {
       const hasTimeMoved = this.#executor.movingTime.isSet
       if (!hasCheck && hasTimeMoved && pattern.hasVaryingFraction) throw new ElapsedTimeError()
       if (hasCheck || this.#matches(pattern, previous, ignoresResults)) return
+      for (const name of Object.keys({ ...previous.state, ...repeated.state }).filter(isTableName))
+        if (elementsOf(previous.state[name])?.length !== elementsOf(repeated.state[name])?.length) this.#disturbed.add(name)
       // A run that skips no IDs shows which numbers are computed from them.
       if (repeated.clock.idRanges?.size && this.#matches(addSample((await this.#runner.run(order, answers)).execution.outcome), previous))
         return
@@ -573,8 +607,9 @@ export class SerialOracle {
         for (const name of varying) this.#counted.add(name)
         if (varying.length > 0) return
         const { actual, expected } = formatDifference(previous, [pattern])
+        const isolate = candidates.some(isTableName) ? 'give parallel tests a schema or database each, ' : ''
         throw badOption(
-          `checkRaces: two runs of one serial order differ (first ${actual.join(', ')}; then ${expected[0]?.join(', ')}); make setup reset all state, or give check or observe`,
+          `checkRaces: two runs of one serial order differ (first ${actual.join(', ')}; then ${expected[0]?.join(', ')}); make setup reset all state, ${isolate}or give check or observe`,
         )
       }
       previous = repeated
