@@ -73,8 +73,13 @@ const clients: readonly Client[] = [
     ...onPostgres,
     name: 'postgres.js',
     async connect(url) {
-      const db = postgres(url, { max: 1, onnotice: () => {} })
-      return { query: async (sql) => await db.unsafe(sql), end: () => db.end() }
+      const db = postgres(url, { onnotice: () => {} })
+      const begin = async (): Promise<Connection> => {
+        const reserved = await db.reserve()
+        await reserved`begin`
+        return { query: async (sql) => await reserved.unsafe(sql), end: () => reserved`rollback`.then(() => reserved.release()) }
+      }
+      return { query: async (sql) => await db.unsafe(sql), end: () => db.end(), begin }
     },
   },
   {
@@ -195,7 +200,9 @@ for (const { name, skipNote, start, connect, serial } of clients)
     })
 
     it('finds a race between calls that restore the old value in every serial order', async () => {
-      const { message } = await raceOf(checkRaces({ setup: () => resetStock(), calls: { a: () => addRacily(1), b: () => addRacily(-1) } }))
+      // On an embedded database, a test without any result or change is rejected.
+      const call = (n: number) => () => addRacily(n).then(() => (start === createFile ? 'ok' : undefined))
+      const { message } = await raceOf(checkRaces({ setup: () => resetStock(), calls: { a: call(1), b: call(-1) } }))
       expect(message).toMatch(/table stock = \[ \{ shop: 1, item: 1, n: -?1 \} \].*\n.*table stock as after setup/)
     })
 
