@@ -144,6 +144,34 @@ describe.skipIf(reason !== '')(`on PostgreSQL${reason}`, () => {
     })
   })
 
+  describe(withVersion('@platformatic/job-queue'), () => {
+    let storage: import('@platformatic/job-queue').PgStorage
+
+    beforeAll(async () => {
+      const { PgStorage } = await import('@platformatic/job-queue')
+      storage = new PgStorage({ connectionString: server.url })
+      await storage.connect()
+    })
+    afterAll(() => storage.disconnect())
+
+    const clear = () => pool.query('delete from jq_jobs; delete from jq_queue')
+    const enqueue = () => storage.enqueue('mail', Buffer.from('{}'), 1)
+
+    it('throws if two calls enqueue the same ID', async (context) => {
+      const search = checkRaces({ signal: context.signal, setup: clear, calls: { first: enqueue, second: enqueue } })
+      expect(await reportViolation(search, context)).toMatch(/throws "duplicate key value violates unique constraint "jq_jobs_pkey"/)
+    })
+
+    it('deduplicates calls in turn, but rejects one of two that overlap, without Counterpoint', async () => {
+      await clear()
+      expect([await enqueue(), await enqueue()]).toEqual([null, 'queued:1'])
+      await clear()
+      // This lock lets both calls look for the job, and stops their inserts.
+      const results = await overlap('lock jq_jobs in share mode', [enqueue, enqueue])
+      expect(results.flatMap((result) => (result.status === 'rejected' ? result.reason.code : []))).toEqual(['23505'])
+    })
+  })
+
   describe(withVersion('@acpr/rate-limit-postgresql'), () => {
     let store: import('@acpr/rate-limit-postgresql').PostgresStoreIndividualIP
 
