@@ -20,7 +20,7 @@ const stragglers = new Map<Promise<unknown>, readonly string[]>()
 let idleExecutor: RaceExecutor | undefined
 
 /** Calls `search` with an open executor, after all earlier searches have ended. */
-export function withExecutor<T extends object>(
+export function withExecutor<T>(
   options: AnyRaceOptions,
   origins: readonly string[],
   search: (executor: RaceExecutor) => Promise<T>,

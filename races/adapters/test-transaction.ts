@@ -32,13 +32,14 @@ export class TestTransaction {
   }
 
   /** Adds the warning to the race that a search reports, or to its error, unless that is the reason of an abort. */
-  async annotate<T extends object>(search: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  async annotate<T>(search: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
     const found = await search.catch((error: unknown) => {
       const text = thrownText(error)
       if (!this.#isShared || signal?.aborted || text.includes(warning)) throw error
       const message = `${text.replace(/\.$/, '')}. ${warning}`
       throw isUserError(error) ? Object.assign(error, { message }) : Object.assign(badOption(message), { cause: error })
     })
-    return this.#isShared && 'message' in found ? { ...found, message: `${found.message}\nnote: ${warning}` } : found
+    const { message } = Object(found) as { readonly message?: string }
+    return this.#isShared && message !== undefined ? { ...found, message: `${message}\nnote: ${warning}` } : found
   }
 }
