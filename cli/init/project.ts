@@ -49,6 +49,8 @@ const ignoredFolders = /^(node_modules|e2e|(__)?(fixtures|mocks|helpers|support)
 const installCommands = [
   ['pnpm-lock.yaml', 'pnpm add --save-dev'],
   ['yarn.lock', 'yarn add --dev'],
+  ['bun.lock', 'bun add --dev'],
+  ['bun.lockb', 'bun add --dev'],
 ] as const
 
 /**
