@@ -1,6 +1,7 @@
 /** Runs a call as its client would under faults: again after a crash or a lost reply, and twice if it is duplicated. */
 import type { Json } from '../core/json.ts'
 import type { Patches } from '../runtime/patches.ts'
+import { interceptUncaught } from '../runtime/uncaught.ts'
 import { hasStatus, isRejection } from './oracle/refusal.ts'
 import { rawContext } from './scheduler/context.ts'
 import type { RunCall, StepSpec } from './scheduler/run.ts'
@@ -112,9 +113,5 @@ export function isUnsuccessful(result: unknown): boolean {
 
 /** Keeps a fault from ending the test's process through a promise that the application never awaits. The outcome shows what was lost. */
 export function ignoreRejectionsAfterFaults(patches: Patches): void {
-  patches.replace(process as NodeJS.EventEmitter, 'emit', (original) => {
-    return function emit(this: unknown, event, ...args): boolean {
-      return (event === 'unhandledRejection' && rawContext()?.call.run.fault !== undefined) || original.call(this, event, ...args)
-    }
-  })
+  interceptUncaught(patches, (_, promise) => promise !== undefined && rawContext()?.call.run.fault !== undefined)
 }

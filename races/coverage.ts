@@ -1,9 +1,11 @@
 /** Collects what the runs of a search have covered, and turns that into the result of a pass. */
+
 import { inspect, types } from 'node:util'
 import { enforceFailOnWarning, printCaveats, summarize } from '../core/caveats.ts'
 import { badOption } from '../core/errors.ts'
 import { plural } from '../core/text/quantities.ts'
 import { clip } from '../core/text/text.ts'
+import { probeHost } from '../runtime/host.ts'
 import { SharedConnections } from './adapters/shared-connections.ts'
 import type { AnyRaceOptions, RaceSearchResult } from './options.ts'
 import { isJsonObject } from './oracle/outcome.ts'
@@ -138,6 +140,8 @@ export class SearchCoverage extends RunCaveats {
     const hasOnlyHandlers = !this.#reached.has('server') && !this.#reached.has('other') && !this.#hasSeveralRequests
     // The fix for a race between plain awaits, such as a shared promise, leaves calls that do real work in one step.
     const areCallsAtomic = this.#reached.size === 0 && !this.#hasRequests && uncontrolled.length === 0 && (await this.#didRealWork(oracle))
+    if (this.#reached.size === 0 && uncontrolled.length > 0 && !probeHost().hasAsyncHooks)
+      throw badOption(`checkRaces: nothing was explored, because the calls wait only for ${uncontrolled.join(', ')}`)
     if ((this.#reached.size === 0 && !areCallsAtomic) || (hasOnlyHandlers && uncontrolled.length > 0))
       throw badOption(
         [

@@ -8,7 +8,7 @@
  */
 import { AsyncResource, createHook, executionAsyncResource } from 'node:async_hooks'
 import Module from 'node:module'
-import { promiseHooks } from 'node:v8'
+import v8 from 'node:v8'
 import type { ResultGate } from './computations.ts'
 import type { AnyFunction, Patches } from './patches.ts'
 
@@ -96,7 +96,7 @@ export function followAddonResource(resource: object, listener: AddonListener): 
   listeners.set(resource, listener)
   completionHook.enable()
   if (isCallbackKnown) return
-  stopSettledHook ??= promiseHooks.onSettled(delayIfResult) as AnyFunction
+  stopSettledHook ??= v8.promiseHooks.onSettled(delayIfResult) as AnyFunction
   if (latestPromise !== undefined) prepareForDelay(latestPromise)
   preparesNextPromise = true
 }

@@ -22,9 +22,11 @@ export function listCallSites(callee: (...args: never[]) => unknown, limit: numb
   }
 }
 
-/** Returns the files of the frames that called `callee`, innermost first. */
+/** Returns the files of the frames that called `callee`, innermost first. Those of every runtime's built-in modules begin with `node:`. */
 export function listCallerFiles(callee: (...args: never[]) => unknown, limit: number): string[] {
-  return listCallSites(callee, limit).flatMap((site) => site.getFileName() ?? [])
+  return listCallSites(callee, limit).flatMap(
+    (site) => site.getFileName()?.replace(/^(?=ext:|internal:|bun:|\[(native code|unknown)]$)/, 'node:') ?? [],
+  )
 }
 
 /** Returns whether the file or URL of a stack frame belongs neither to Node nor to Counterpoint. */

@@ -2,14 +2,18 @@
  * Notices the real timers and I/O that code under test starts. Observers hear of each when it starts and when it ends, so what they learn
  * does not depend on how soon it completes.
  */
+
 import { AsyncLocalStorage, createHook, executionAsyncResource } from 'node:async_hooks'
 import { webcrypto } from 'node:crypto'
 import dgram from 'node:dgram'
+import timers from 'node:timers'
+import timerPromises from 'node:timers/promises'
 import { type AddonListener, followAddonResource, noticePromise } from './addons.ts'
 import { listCallerFiles } from './caller-files.ts'
 import { gateCompression, isCompressing, watchCompression } from './compression.ts'
 import { type Computation, describeComputation, gateCallback, type ResultGate } from './computations.ts'
-import { type AnyFunction, type Patches, SharedPatches } from './patches.ts'
+import { probeHost } from './host.ts'
+import { type AnyFunction, divertMethods, type Patches, SharedPatches } from './patches.ts'
 import { realTimers } from './real-time.ts'
 import {
   classifyResource,
@@ -21,6 +25,7 @@ import {
   zlibCall,
 } from './resource-types.ts'
 import { isForwardingTimer } from './timers.ts'
+import { type UnreportedIoObserver, watchUnreportedIo } from './unreported-io.ts'
 
 /** Node's object for a timeout, an interval or an immediate. No public member tells its state or delay. */
 export interface TimerResource {
@@ -67,15 +72,13 @@ export interface RealRequest {
  * A listener for the real timers and I/O of the code under test. Each method is called on the stack of the code that starts the work,
  * except that `onUnknown` may also be called when work ends.
  */
-export interface RealIoObserver {
+export interface RealIoObserver extends UnreportedIoObserver {
   onTimer?(timer: RealTimer): void
   onRequest(request: RealRequest): void
   /** Called for crypto and compression, besides `onRequest`. Returns a gate if the result should pass through one. */
   onComputation?(computation: Computation): ResultGate | undefined
   /** Called for a resource of a native addon. Without a listener, the resource counts as unknown. */
   onAddonResource?(computation: Computation): AddonListener | undefined
-  /** Called after the callback of a timer or a request. */
-  onCallback?(): void
   /** Called with a noun phrase for I/O whose end cannot be observed, and with the type of its resource if it has one. */
   onUnobservable?(what: string, type?: string): void
   /** Called with a noun phrase that names a resource which the runtime does not understand. */
@@ -94,10 +97,16 @@ const initHook = createHook({ init: noticeResource })
 const webCryptoCall = new AsyncLocalStorage<{ hasRequest: boolean }>()
 
 const ioPatches = new SharedPatches<ObserverFinder>((patches) => {
+  // The probe creates resources, so it must precede the hook.
+  const { hasAsyncHooks } = probeHost()
   initHook.enable()
   patches.onRestore(() => initHook.disable())
   patches.onRestore(() => afterHook.disable())
   patches.onRestore(() => webCryptoCall.disable())
+  if (!hasAsyncHooks) {
+    watchUnreportedIo(patches, findObserver)
+    watchImmediates(patches)
+  }
   watchWebCrypto(patches)
   watchDatagrams(patches)
   watchCompression(patches, (stream) => {
@@ -118,6 +127,8 @@ function noticeResource(_id: number, type: string, _triggerId: number, resource:
   if (type === 'PROMISE') noticePromise(resource as Promise<unknown>)
   // Nearly all resources are of these types.
   if (type === 'PROMISE' || type === 'TickObject') return
+  // Of the resources that other runtimes report, only timeouts behave like Node's.
+  if (type !== 'Timeout' && !probeHost().hasAsyncHooks) return
   if (type === 'ZLIB') noticeCompression(resource)
   const kind = classifyResource(type, resource)
   const observer = kind.behaviour === 'inert' ? undefined : findObserver()
@@ -159,6 +170,31 @@ function noticeTimer(observer: RealIoObserver, type: string, timer: TimerResourc
     gateImmediate: (gate) => {
       if (timer._onImmediate !== undefined) timer._onImmediate = gateCallback(timer._onImmediate, gate)
     },
+  })
+}
+
+/** Reports immediates on a runtime without async hooks, each through an object that stands for Node's. */
+function watchImmediates(patches: Patches): void {
+  for (const target of [globalThis, timers] as (typeof timers)[])
+    divertMethods(patches, findObserver, target, {
+      setImmediate(observer, callback: AnyFunction, ...args: never[]) {
+        const immediate = realTimers.setImmediate(() => {
+          resource._onImmediate?.(...args)
+          callbackListeners.get(resource)?.()
+        })
+        const resource: TimerResource = {
+          get _destroyed() {
+            return Reflect.get(immediate, '_destroyed')
+          },
+          _onImmediate: callback,
+          close: () => realTimers.clearImmediate(immediate),
+        }
+        noticeTimer(observer, '', resource)
+        return immediate
+      },
+    })
+  divertMethods(patches, findObserver, timerPromises, {
+    setImmediate: (_, value: unknown) => new Promise((resolve) => void timers.setImmediate(resolve, value)),
   })
 }
 
@@ -215,7 +251,7 @@ function watchWebCrypto(patches: Patches): void {
         const observer = findObserver()
         if (observer === undefined || webCryptoCall.getStore() !== undefined) return original.apply(this, args)
         let isPending = true
-        const call = { hasRequest: false }
+        const call = { hasRequest: !probeHost().hasAsyncHooks }
         const gate = observer.onComputation?.(describeComputation(cryptoCall))
         const result = webCryptoCall
           .run(call, () => original.apply(this, args) as Promise<unknown>)

@@ -1,7 +1,9 @@
 /** The real timers and clocks, captured before any search replaces them. */
+
 import timers from 'node:timers'
 import { runInNewContext } from 'node:vm'
 import { startRealTimer, yieldToEventLoop } from '../core/timers.ts'
+import { probeHost } from './host.ts'
 
 export const realTimers: typeof timers = { ...timers }
 /** Returns the real date. A test may have mocked `Date` before this module was loaded, but not that of a new context. */
@@ -14,7 +16,15 @@ const { uptime } = process
  * Whether the captured timers are Node's own. They are not if a test installed fake timers before this module was loaded. The slower timers
  * of `core/timers.ts` then replace them.
  */
-const areTimersNative = String(realTimers.setImmediate).includes('new Immediate') && String(realTimers.setTimeout).includes('new Timeout')
+const areTimersNodes = String(realTimers.setImmediate).includes('new Immediate') && String(realTimers.setTimeout).includes('new Timeout')
+/** The same for other runtimes, whose source is unknown. Fake timers are marked with `clock`, or have other names. */
+const areTimersUnmarked = (['setImmediate', 'setTimeout'] as const).every(
+  (name) => realTimers[name].name === name && !('clock' in realTimers[name]),
+)
+
+function areTimersNative(): boolean {
+  return areTimersNodes || (areTimersUnmarked && !probeHost().hasAsyncHooks)
+}
 
 /** Returns the milliseconds since an arbitrary moment. Fake timers replace `process.hrtime`, but not `process.uptime`. */
 export function elapsedMs(): number {
@@ -23,12 +33,12 @@ export function elapsedMs(): number {
 
 /** Resolves after all pending microtasks and I/O callbacks. */
 export function nextTurn(): Promise<void> {
-  return areTimersNative ? new Promise((resolve) => realTimers.setImmediate(resolve)) : yieldToEventLoop()
+  return areTimersNative() ? new Promise((resolve) => realTimers.setImmediate(resolve)) : yieldToEventLoop()
 }
 
 /** Calls `callback` after `delayMs` of real time, and returns a function that cancels the timer. */
 export function startTimer(delayMs: number, callback: () => void): () => void {
-  if (!areTimersNative) return startRealTimer(delayMs, callback)
+  if (!areTimersNative()) return startRealTimer(delayMs, callback)
   const timer = realTimers.setTimeout(callback, delayMs)
   return () => realTimers.clearTimeout(timer)
 }

@@ -1,9 +1,11 @@
 /** Runs ordinary Node.js programs as the nodes of a cluster. A node is the exports of its program's entry. */
+
 import { realpathSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { badOption } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
+import { createHostRefusal, probeHost } from '../../runtime/host.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import type { ClusterFaultKind } from '../engine/plan.ts'
 import type { Incarnation, NodeRole } from '../engine/simulator.ts'
@@ -70,6 +72,7 @@ export class ProgramHost implements NodeHost {
   }
 
   install(patches: Patches): void {
+    if (!probeHost().hasAsyncHooks) throw createHostRefusal('the option programs')
     // A missing import or a syntax error is not a failure of the system under test.
     for (const [id, { entry }] of this.#nodes.entries()) if (entry !== undefined) this.#compiler.compile(entry).copyFor(id)
     this.#compiler.mapStacks(patches)

@@ -20,18 +20,21 @@ interface PortMessage {
 }
 
 const { BroadcastChannel, MessageChannel, MessagePort, receiveMessageOnPort } = workerThreads
-/** Node's base class for targets that have both `addEventListener` and `on`. */
-const NodeEventTarget: typeof EventTarget = Object.getPrototypeOf(MessagePort)
+/** Node's base class for targets that have both `addEventListener` and `on`. Deno has none. */
+const NodeEventTarget: typeof EventTarget = Object.getPrototypeOf(MessagePort.prototype).constructor
 /** The method of such a target that passes an event to the first kind of listener, and a value to the second. */
 const hybridDispatch = Symbol.for('nodejs.internal.kHybridDispatch')
 /** The open broadcast channels of each node, oldest first. */
 const openChannels = new WeakMap<Incarnation, Set<SimulatedBroadcastChannel>>()
 
-export function simulateChannels(patches: Patches): void {
-  simulateConstructor(patches, workerThreads, 'MessageChannel', (node, _args, _construct, { prototype }) =>
-    Object.assign(Object.create(prototype), SimulatedPort.createPair(node)),
-  )
+/** @param onOpen called before a node opens a channel. It may throw to prevent that. */
+export function simulateChannels(patches: Patches, onOpen: () => void): void {
+  simulateConstructor(patches, workerThreads, 'MessageChannel', (node, _args, _construct, { prototype }) => {
+    onOpen()
+    return Object.assign(Object.create(prototype), SimulatedPort.createPair(node))
+  })
   simulateConstructor(patches, workerThreads, 'BroadcastChannel', (node, args, _construct, newTarget) => {
+    onOpen()
     if (args.length === 0) throw createUsageError('ERR_MISSING_ARGS', 'The "name" argument must be specified', TypeError)
     const channel = new SimulatedBroadcastChannel(node, String(args[0]))
     return Object.setPrototypeOf(channel, rebasePrototype(newTarget.prototype))

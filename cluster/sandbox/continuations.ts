@@ -4,9 +4,14 @@
  * A node can wait for something real, such as a file, a dynamic import or a promise of the test. Its callback then runs outside any event,
  * possibly after the check has ended, and the callback of a promise cannot be cancelled. Such a stray callback runs as a detached node: a
  * crashed copy of its node, in a simulation that never advances. Its sockets never connect, and its timers never fire.
+ *
+ * On a runtime without async hooks, the asynchronous context names the creator instead, and stray callbacks can at most be noticed.
  */
-import { createHook, executionAsyncResource } from 'node:async_hooks'
+
+import { AsyncLocalStorage, createHook, executionAsyncResource } from 'node:async_hooks'
 import { types } from 'node:util'
+import { probeHost, watchMicrotasks } from '../../runtime/host.ts'
+import type { Patches } from '../../runtime/patches.ts'
 import { ClusterSimulator, Incarnation } from '../engine/simulator.ts'
 import { currentNode, getEnteredNode, setCurrentNode } from './context.ts'
 
@@ -25,6 +30,9 @@ const switches: { readonly asyncId: number; readonly undo: () => void }[] = []
 /** The node whose event goes on with the next callback. See `suspendUntilCallback`. */
 let suspended: Incarnation | undefined
 
+/** The node whose event has started the running code. It is set only on a runtime without async hooks. */
+const creators = new AsyncLocalStorage<Incarnation>()
+
 const hook = createHook({ init: tagResource, before: enterCallback, after: leaveCallback })
 let reachableGuards = 0
 /** Disables the hook, which slows down all promises, once no callback of any check is left. */
@@ -34,14 +42,27 @@ const guardRegistry = new FinalizationRegistry<null>(() => {
 
 /** Starts to follow the callbacks of a check. Returns a function that adds a run to that check. */
 export function followCallbacks(guard: StrayGuard): (simulator: ClusterSimulator) => void {
+  if (!probeHost().hasAsyncHooks) return () => {}
   reachableGuards++
   guardRegistry.register(guard, null)
   hook.enable()
   return (simulator) => guards.set(simulator, guard)
 }
 
+/** Returns the node that created a resource. Call it in the asynchronous context of that resource. */
 export function findCreator(resource: object | undefined): Incarnation | undefined {
-  return (resource as TaggedResource | undefined)?.[creator]
+  return (resource as TaggedResource | undefined)?.[creator] ?? creators.getStore()
+}
+
+/** Runs the start of a node's event, so that `findCreator` knows the resources that follow from it. */
+export function runAsCreator(node: Incarnation, body: () => void): void {
+  if (probeHost().hasAsyncHooks) body()
+  else creators.run(node, body)
+}
+
+/** Calls `onStray` before each microtask of a node that runs outside any event. It is for a runtime without async hooks. */
+export function watchStrayMicrotasks(patches: Patches, onStray: () => void): void {
+  patches.onRestore(watchMicrotasks(() => getEnteredNode() === undefined && creators.getStore() !== undefined && onStray()))
 }
 
 /** Returns whether the running code is a stray callback. It may belong to an earlier check. */
@@ -51,6 +72,7 @@ export function isStrayCallback(): boolean {
 
 /** Leaves the current node until the next callback begins, so that the promises with which the simulator awaits an event belong to no node. */
 export function suspendUntilCallback(): void {
+  if (!probeHost().hasAsyncHooks) return
   suspended = getEnteredNode()
   setCurrentNode(undefined)
 }

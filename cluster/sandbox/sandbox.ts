@@ -1,17 +1,20 @@
 /** Runs ordinary asynchronous code as a simulated node: installs the patches, waits until the code is idle, and notices what escapes. */
+
 import { createHook } from 'node:async_hooks'
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { UserError } from '../../core/errors.ts'
 import { installClocks } from '../../runtime/clocks.ts'
+import { createHostRefusal, probeHost } from '../../runtime/host.ts'
 import { Patches } from '../../runtime/patches.ts'
 import { installRandomness } from '../../runtime/randomness.ts'
 import { type RealIoObserver, type RealTimer, watchRealIo } from '../../runtime/real-io.ts'
 import { fileCall } from '../../runtime/resource-types.ts'
+import { interceptUncaught } from '../../runtime/uncaught.ts'
 import type { ClusterSimulator, Incarnation } from '../engine/simulator.ts'
 import { simulateChannels } from './channels.ts'
 import { currentNode, findCurrentClock, getEnteredNode, runAsNode, setCurrentNode, simulateMethods } from './context.ts'
-import { findCreator, followCallbacks, isStrayCallback, suspendUntilCallback } from './continuations.ts'
+import { findCreator, followCallbacks, isStrayCallback, runAsCreator, suspendUntilCallback, watchStrayMicrotasks } from './continuations.ts'
 import { simulateFetch } from './fetch.ts'
 import { simulateIdleProcess } from './idle-process.ts'
 import { simulateNetwork } from './network.ts'
@@ -106,9 +109,13 @@ export class Sandbox {
     installRandomness(patches, currentNode)
     watchRealIo(patches, () => this.#findObserver())
     patches.onRestore(syncBuiltinESMExports)
-    for (const simulate of [simulateTimers, simulateProcess, simulateIdleProcess, simulateTimeline, simulateChannels]) simulate(patches)
-    simulateNetwork(patches, this.unbound)
-    this.#selectDispatcher = simulateFetch(patches)
+    for (const simulate of [simulateTimers, simulateProcess, simulateIdleProcess, simulateTimeline]) simulate(patches)
+    // The simulated channels and sockets are built on Node's own. Other runtimes refuse them.
+    const { hasAsyncHooks } = probeHost()
+    simulateChannels(patches, () => hasAsyncHooks || this.#refuseOnHost('message channels'))
+    if (hasAsyncHooks) simulateNetwork(patches, this.unbound)
+    else watchStrayMicrotasks(patches, () => this.#recordEscape(createHostRefusal('a node that waits for something outside the cluster')))
+    this.#selectDispatcher = hasAsyncHooks ? simulateFetch(patches) : () => {}
     refuseUnsupported(patches, this.warnings, (error) => this.#recordEscape(error))
     this.#watchResources(patches)
     this.#watchFiles(patches)
@@ -146,7 +153,7 @@ export class Sandbox {
       if (node.simulator.eventCount === 0) this.#addRun(node.simulator)
       this.#selectDispatcher(node)
       setCurrentNode(node)
-      runGuarded(node, event)
+      runAsCreator(node, () => runGuarded(node, event))
       nextTick(poll)
       suspendUntilCallback()
     })
@@ -214,7 +221,15 @@ export class Sandbox {
       },
       onUnobservable: refuse,
       onUnknown: refuse,
+      onUnreported: ({ what, kind }) => {
+        if (kind !== 'synchronous') this.#refuseOnHost(what)
+      },
     }
+  }
+
+  #refuseOnHost(what: string): never {
+    this.#escape ??= createHostRefusal(`a node's ${what}`)
+    throw this.#escape
   }
 
   #refuseTimer(node: Incarnation, timer: RealTimer): void {
@@ -231,6 +246,7 @@ export class Sandbox {
       return
     }
     this.#deferred.push(timer.cancel)
+    if (!probeHost().updatesImports) this.#escape ??= createHostRefusal('a timer function that a module has saved or imported by name')
     this.#escape ??= new UserError(
       'impure',
       `checkCluster: ${nameOf(node)} started a real timer, because ${file} saved a timer function before the check; ${adviseImport(node)}`,
@@ -262,11 +278,9 @@ export class Sandbox {
 
 /** Turns the uncaught errors of nodes into violations, before the test runner's listeners see them. */
 function catchNodeErrors(patches: Patches): void {
-  patches.replace(realProcess as NodeJS.EventEmitter, 'emit', (original) => (name, ...args) => {
-    const promise: AsyncResource | undefined = name === 'unhandledRejection' ? args[1] : name === 'rejectionHandled' ? args[0] : undefined
-    const node = name === 'uncaughtException' ? currentNode() : findCreator(promise)
-    if (node === undefined) return original.call(realProcess, name, ...args)
-    if (name !== 'rejectionHandled') handleUncaught(node, args[0], promise)
-    return true
+  interceptUncaught(patches, (error, promise) => {
+    const node = promise === undefined ? currentNode() : findCreator(promise)
+    if (node !== undefined) handleUncaught(node, error, promise)
+    return node !== undefined
   })
 }

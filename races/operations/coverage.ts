@@ -1,10 +1,13 @@
 /** Collects what the runs of a search of `operations` have exercised, and turns that into the result of a pass. */
+
 import { enforceFailOnWarning, printCaveats, summarize } from '../../core/caveats.ts'
 import { pick } from '../../core/collections.ts'
 import { badOption, thrownText } from '../../core/errors.ts'
 import { formatCount, joinWithAnd, plural } from '../../core/text/quantities.ts'
 import { findVacuity, toWarnings } from '../../properties/review/caveat.ts'
+import { probeHost } from '../../runtime/host.ts'
 import { RunCaveats } from '../coverage.ts'
+import { describeUntriedStarts } from '../scheduler/microtasks.ts'
 import type { ScenarioExecution, ScenarioExecutor } from './executor.ts'
 import type { FindingSet } from './findings.ts'
 import type { ScenarioJudge } from './judge.ts'
@@ -81,6 +84,7 @@ export class OperationsCoverage extends RunCaveats {
     )
     const untested = [
       ...this.listUntested(),
+      ...(probeHost().hasMicrotaskHook ? [] : [describeUntriedStarts()]),
       ...timeouts,
       ...(this.#hasReference ? [] : ['Bugs that also occur without concurrency; give a reference to find them.']),
     ]

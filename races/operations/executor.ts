@@ -1,5 +1,4 @@
 /** Runs a scenario or a sequential order from `setup` to `teardown`, with the adapters installed. */
-import { runInThisContext } from 'node:vm'
 import { thrownText } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Json } from '../../core/json.ts'
@@ -7,6 +6,7 @@ import { type Random, seeded } from '../../core/random.ts'
 import { copyResult as copyRecordedResult } from '../../histories/recording/plain-copy.ts'
 import { divertMethods, Patches } from '../../runtime/patches.ts'
 import { nextTurn, realDateNow } from '../../runtime/real-time.ts'
+import { interceptUncaught } from '../../runtime/uncaught.ts'
 import { AdapterSet } from '../adapters/adapter-set.ts'
 import { clientAdapters, lowLevelAdapters } from '../adapters/adapters.ts'
 import type { TestTransaction } from '../adapters/test-transaction.ts'
@@ -132,16 +132,11 @@ export class ScenarioExecutor {
     // Keys expire only when they are due, which `advanceClock` can bring about.
     this.#adapters.open([...lowLevelAdapters, ...clientAdapters], 0)
     divertMethods(patches, () => this.#findGenerator(), Math, { random: (draw) => (draw(2 ** 26) + draw(2 ** 27) / 2 ** 27) / 2 ** 26 })
-    const seeds = this.#seeds
-    // Jest gives each test file a copy of `process`, on which Node emits nothing.
-    patches.replace(runInThisContext('process') as NodeJS.EventEmitter, 'emit', (original) => {
-      return function emit(this: unknown, event, ...args): boolean {
-        if (event === 'rejectionHandled') return original.call(this, event, ...args) || true
-        const run = event === 'unhandledRejection' || event === 'uncaughtException' ? rawContext()?.call.run : undefined
-        if (run === undefined || run.phase === 'setup' || !seeds.has(run)) return original.call(this, event, ...args)
-        if (run.phase === 'running') findScenarioRun()?.addUncaught(args[0])
-        return true
-      }
+    interceptUncaught(patches, (error) => {
+      const run = rawContext()?.call.run
+      if (run === undefined || run.phase === 'setup' || !this.#seeds.has(run)) return false
+      if (run.phase === 'running') findScenarioRun()?.addUncaught(error)
+      return true
     })
     cancellation.signal.addEventListener('abort', () => {
       this.#run?.fence()

@@ -4,6 +4,7 @@ import { type AsyncHook, createHook, executionAsyncResource } from 'node:async_h
 import { relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { locateFrameFolders } from '../../core/package-folders.ts'
+import { probeHost } from '../../runtime/host.ts'
 import { rawContext } from './context.ts'
 
 /** Database clients, pools, queue workers and HTTP stacks. Their timers are not the application's, and outlive a run, so they stay real. */
@@ -40,7 +41,12 @@ export class SourceLocator {
       const location = rawContext() === undefined ? undefined : this.locate()
       if (location !== undefined) this.#locations.set(resource, location)
     },
-  }).enable()
+  })
+
+  constructor() {
+    // Without a hook for promises, a location is known only while the application is on the stack.
+    if (probeHost().hasAsyncHooks) this.#hook.enable()
+  }
 
   /** Returns a location such as `src/stock.ts:12`, relative to the working directory. */
   locate(): string | undefined {
@@ -49,7 +55,7 @@ export class SourceLocator {
       const file = source?.startsWith('file:') ? fileURLToPath(source) : source
       if (file !== undefined && isApplicationFile(file)) return `${relative(process.cwd(), file)}:${line}`
     }
-    return this.locateResource(executionAsyncResource())
+    return probeHost().hasAsyncHooks ? this.locateResource(executionAsyncResource()) : undefined
   }
 
   /** Returns the location at which a promise or another asynchronous resource was created. */

@@ -1,5 +1,8 @@
 /** Waits between the steps of a run until real I/O has had its effects, so that the same choices produce the same execution. */
+
+import { probeHost } from '../../runtime/host.ts'
 import { elapsedMs, nextTurn, startTimer } from '../../runtime/real-time.ts'
+import { afterTick, noticeMicrotask } from './microtasks.ts'
 import type { RunIo, ServerOperation } from './run.ts'
 
 /** The real time for which the run waits for a server, a connection or other real I/O. */
@@ -12,6 +15,17 @@ export class IoBarrier implements RunIo {
   readonly #holds: Map<{ readonly isPending: () => boolean; readonly isRealIo?: boolean }, string> = new Map()
   readonly #standingHolds: Map<{ readonly isPending: () => boolean }, string> = new Map()
   #wake: () => void = () => {}
+  #failure: Error | undefined
+  readonly #onUnknownEvent: (() => void) | undefined
+  /** Whether the run is waiting for the event loop, and the tick of its latest step is over. It needs `#onUnknownEvent`. */
+  #isQuiet = false
+  /** Whether known I/O has been under way since the run last settled. */
+  #hasKnownIo = false
+
+  /** @param onUnknownEvent called if a call makes progress between steps, although no known I/O can have resumed it */
+  constructor(onUnknownEvent?: () => void) {
+    this.#onUnknownEvent = onUnknownEvent
+  }
 
   /** Whether anything delays the next step. */
   get isHeld(): boolean {
@@ -23,6 +37,7 @@ export class IoBarrier implements RunIo {
   }
 
   setInFlight(operation: ServerOperation, isInFlight: boolean): void {
+    this.#hasKnownIo = true
     if (isInFlight) this.inFlight.add(operation)
     else this.inFlight.delete(operation)
   }
@@ -46,22 +61,42 @@ export class IoBarrier implements RunIo {
     this.#standingHolds.set({ isPending }, what)
   }
 
+  fail(error: Error): Error {
+    this.#failure ??= error
+    this.#wake()
+    return error
+  }
+
   wake(): void {
+    if (!probeHost().hasMicrotaskHook) noticeMicrotask()
+    if (this.#isQuiet && !this.#hasKnownIo && this.#holds.size === 0 && !this.isHeld) this.#onUnknownEvent?.()
     this.#wake()
   }
 
   /** Waits until JavaScript is idle, nothing holds the run, and every operation at a server has finished or is blocked. */
-  async settle(run: { readonly isOver: boolean }): Promise<void> {
+  settle(run: { readonly isOver: boolean }): Promise<void> {
+    if (this.#onUnknownEvent === undefined) return this.#awaitEffects(run)
+    afterTick(() => {
+      this.#isQuiet = true
+    })
+    return this.#awaitEffects(run).finally(() => {
+      this.#isQuiet = this.#hasKnownIo = false
+    })
+  }
+
+  async #awaitEffects(run: { readonly isOver: boolean }): Promise<void> {
     // The step's own code runs in the first turn, where a debugger may pause it.
     let began: number | undefined
     for (let delayMs = pollMs.first; began === undefined || elapsedMs() - began < ioTimeoutMs; ) {
       await nextTurn()
       began ??= elapsedMs()
       for (const [hold, what] of this.#standingHolds) this.#holds.set(hold, what)
+      if (this.#failure !== undefined) throw this.#failure
       if (run.isOver) return
       for (const hold of this.#holds.keys()) if (!hold.isPending()) this.#holds.delete(hold)
       const operations = [...this.inFlight]
       if (this.#holds.size === 0 && operations.length === 0) return
+      this.#hasKnownIo = true
       // Operations that were blocked before the last step are probably still blocked, so there is no point in waiting for them.
       const areKnownBlocked = delayMs === pollMs.first && this.#holds.size === 0 && operations.every(({ entry }) => entry.isBlocked)
       if (!areKnownBlocked && (await this.sleep(delayMs)) === 'woken') continue

@@ -5,7 +5,9 @@
  * function that began with the step would resume from its `n`th `await null`. Such a function changes the order of no other microtasks, so
  * every offset is one at which a real caller could run.
  */
+
 import { createHook } from 'node:async_hooks'
+import { describeHostLimit, probeHost, watchMicrotasks } from '../../runtime/host.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import { rawContext } from './context.ts'
 import type { RunCall } from './run.ts'
@@ -15,23 +17,43 @@ import type { RaceStepKind, TickProfile } from './types.ts'
 const maxOffset = 32
 /** The number of offsets in a row at which only an adapter's own microtasks may run, before the tick counts as over. */
 const maxGap = 3
+/** The least length that is assumed for a tick whose microtasks cannot be observed. */
+const leastGuessedLength = 3
 
 /** The functions that are called before each microtask. */
 const observers = new Set<() => void>()
-const hook = createHook({
-  before: () => {
-    for (const observe of observers) observe()
-  },
-})
+/** The number of calls of `process.nextTick`. It is counted only on a runtime without async hooks for promises. */
+let nextTicks = 0
 
-/** Enables `profileTick` until `patches` is restored. */
-export function watchMicrotasks(patches: Patches): void {
-  hook.enable()
+/** Enables `profileTick` and `afterTick` until `patches` is restored. */
+export function watchTicks(patches: Patches): void {
+  patches.onRestore(watchMicrotasks(noticeMicrotask))
+  if (probeHost().hasAsyncHooks) return
+  const hook = createHook({ init: (_id, type) => type === 'TickObject' && nextTicks++ }).enable()
   patches.onRestore(() => hook.disable())
+}
+
+/** Records that a microtask of the current context runs. Without a hook, only those that add a step or end a call are noticed. */
+export function noticeMicrotask(): void {
+  for (const observe of observers) observe()
+}
+
+/** Calls `callback` once no microtask and no callback of `process.nextTick` is left, before the event loop has a turn. */
+export function afterTick(callback: () => void): void {
+  // The tick is over if a whole round of both queues has added no callback.
+  const expected = nextTicks
+  const poll = (): void => (nextTicks > expected ? afterTick(callback) : callback())
+  void Promise.resolve().then(() => {
+    const others = nextTicks
+    process.nextTick(poll)
+    // If this callback counted, two of these loops would keep each other going.
+    nextTicks = others
+  })
 }
 
 /** Measures the tick of a step of `call`. Call it outside any call's context, directly after the step has fired. */
 export async function profileTick(call: RunCall): Promise<TickProfile> {
+  const { hasMicrotaskHook } = probeHost()
   let offset = 0
   let length = 0
   let wakeOffset: number | undefined
@@ -42,9 +64,14 @@ export async function profileTick(call: RunCall): Promise<TickProfile> {
     if (owner.index !== call.index) wakeOffset ??= length
   }
   observers.add(observe)
-  for (; offset <= length + maxGap && offset < maxOffset; offset++) await null
+  for (; (offset <= length + maxGap || !hasMicrotaskHook) && offset < maxOffset; offset++) await null
   observers.delete(observe)
-  return { length, wakeOffset }
+  return hasMicrotaskHook ? { length, wakeOffset } : { length: Math.max(length, leastGuessedLength), wakeOffset, maxLength: maxOffset }
+}
+
+/** Returns the sentence for a search that has not tried every offset that an estimated tick could have. */
+export function describeUntriedStarts(): string {
+  return `Some starts between two awaits remain, because ${describeHostLimit('microtasks')}.`
 }
 
 /**

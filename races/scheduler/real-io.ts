@@ -2,12 +2,15 @@
  * Handles the real I/O of a call that no adapter schedules. The run waits for it where its end can be observed, so that it cannot disturb
  * a schedule, and names it in the result, because its order was not varied. The results of computations become steps; see computations.ts.
  */
+
 import { Socket } from 'node:net'
 import { Worker } from 'node:worker_threads'
 import { patchAddons } from '../../runtime/addons.ts'
+import { addHostRemedy, createHostRefusal, probeHost } from '../../runtime/host.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import { type RealIoObserver, type RealRequest, type RealTimer, watchRealIo } from '../../runtime/real-io.ts'
 import { fileCall } from '../../runtime/resource-types.ts'
+import type { UnreportedIo } from '../../runtime/unreported-io.ts'
 import { isInfrastructure } from './call-sites.ts'
 import { scheduleAddonResult, scheduleImmediate, scheduleResult } from './computations.ts'
 import { type CallContext, currentContext } from './context.ts'
@@ -75,6 +78,7 @@ function findObserver(silentAddons: Set<string>): RealIoObserver | undefined {
       else if (!isInfrastructure(timer.findCreator())) holdForTimer(context, timer)
     },
     onRequest: (request) => holdForRequest(context, request),
+    onUnreported: (io, isPending) => handleUnreported(context, io, isPending),
     onCallback: () => run.io.wake(),
     onUnobservable: (what) => reportUnobservable(context, what),
     onUnknown: (what) => reportUnobservable(context, what),
@@ -98,7 +102,12 @@ function holdForImmediate(run: Run, immediate: RealTimer): void {
 
 function holdForTimer(context: CallContext, { repeats, delayMs, isPending }: RealTimer): void {
   const { run } = context.call
-  report(context, 'a timer function that was saved before the search began')
+  report(
+    context,
+    probeHost().updatesImports
+      ? 'a timer function that was saved before the search began'
+      : addHostRemedy('a timer function that was saved or imported by name'),
+  )
   const isShort =
     run.settings.onUncontrolled === undefined
       ? delayMs <= maxAwaitedTimerMs
@@ -120,6 +129,17 @@ function holdForRequest(context: CallContext, { what, resource, isPending }: Rea
       context.call.run.addNote('A file stream that was opened before setup was taken for a log, and not compared.')
     else if (isUncontrolled() && !controlledRequests.has(owner)) report(context, 'file system calls')
   })
+}
+
+/** Handles I/O on a runtime whose async hooks do not report it, and on which the adapters for files and HTTP therefore do not work. */
+function handleUnreported(context: CallContext, { what, kind }: UnreportedIo, isPending: () => boolean): void {
+  const { run } = context.call
+  if (kind === 'http' && context.onRealIo === undefined && run.settings.onUncontrolled === undefined)
+    throw run.io.fail(createHostRefusal(what))
+  if (kind === 'request') run.io.holdWhile(isPending, what)
+  if (kind === 'request' || kind === 'synchronous') report(context, addHostRemedy(what))
+  // A socket is noticed when it is written to, unless an adapter controls it.
+  else if (kind !== 'socket') reportUnobservable(context, addHostRemedy(what))
 }
 
 /** Names I/O in the result, unless it is part of an operation that the user has marked. */

@@ -206,6 +206,8 @@ export interface RunIo {
   holdWhile(isPending: () => boolean, what: string): void
   /** Delays every step before which `isPending` returns true, for I/O that starts and stops without notice. It is polled. */
   holdWhenever(isPending: () => boolean, what: string): void
+  /** Makes the search reject with an error, which the application therefore cannot hide. Returns that error. */
+  fail(error: Error): Error
   /** Makes the run look again at its operations and holds, if it is waiting for them. */
   wake(): void
 }

@@ -6,7 +6,7 @@ import { Patches } from '../../runtime/patches.ts'
 import { installTimers } from '../../runtime/timers.ts'
 import { measureClockOffsets } from './clock.ts'
 import { rawContext, runInContext, runOutside, stopTrackingContexts } from './context.ts'
-import { watchMicrotasks } from './microtasks.ts'
+import { watchTicks } from './microtasks.ts'
 import { watchUncontrolledIo } from './real-io.ts'
 import type { ManagedRun, RunCall } from './run.ts'
 import { findTimerStarter } from './timers.ts'
@@ -26,7 +26,7 @@ export async function withSchedulerRuntime<T>(body: () => Promise<T>, keepsFakeT
   try {
     if (users++ === 0) {
       watchUncontrolledIo(watchers)
-      watchMicrotasks(watchers)
+      watchTicks(watchers)
     }
     // Each user asks for virtual time itself, because an earlier one may have kept its fake timers.
     installVirtualTime(time, keepsFakeTimers)

@@ -8,6 +8,7 @@
  *
  * This file holds the run's phase, virtual time and fault, and fires its steps. `RunLoop` decides which steps are offered.
  */
+import { addHostRemedy, probeHost } from '../../runtime/host.ts'
 import { realDateNow } from '../../runtime/real-time.ts'
 import { isPoll } from './background.ts'
 import { BackgroundWork } from './background-work.ts'
@@ -36,7 +37,7 @@ function readMockedDate(): number | undefined {
 }
 
 class ScheduledRun extends RunRecord implements LoopedRun {
-  readonly io = new IoBarrier()
+  readonly io: IoBarrier = new IoBarrier(probeHost().hasAsyncHooks ? undefined : () => this.#noteUnknownEvent())
   readonly queue: StepQueue = new StepQueue(this)
   readonly backgroundWork: BackgroundWork = new BackgroundWork(this, this.queue)
   readonly #loop: RunLoop = new RunLoop(this)
@@ -154,6 +155,10 @@ class ScheduledRun extends RunRecord implements LoopedRun {
     this.uncontrolled.add(what)
     this.settings.onUncontrolled?.(what, true)
     this.expectUnknownIo()
+  }
+
+  #noteUnknownEvent(): void {
+    if (this.phase === 'running' && !this.mayAwaitUnknownIo) this.addUnknownIo(addHostRemedy('an unknown event that a call waited for'))
   }
 
   setFinalCall(body: CallBody): void {

@@ -63,6 +63,8 @@ export interface TickProfile {
   readonly length: number
   /** The first offset by which another call has resumed, if the step woke one. */
   readonly wakeOffset: number | undefined
+  /** The bound on the true length, if the runtime cannot observe microtasks. The other members are then only estimates. */
+  readonly maxLength?: number
 }
 
 /** Resolves the nondeterminism of one run. */

@@ -10,7 +10,9 @@
  * of calls. Races with several preemptions would otherwise come last. Every search ends with the starts within a tick, which no systematic
  * part has.
  */
+
 import { formatCount, plural } from '../../core/text/quantities.ts'
+import { describeUntriedStarts } from '../scheduler/microtasks.ts'
 import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
 import { type SamplePlan, Sampler } from './samples.ts'
 import { type ScheduleSearchResult, scheduleCosts, searchSchedules } from './search.ts'
@@ -48,6 +50,8 @@ export interface SearchParts {
   diverged: number
   /** Whether a start remains untried in a tick that wakes another call. */
   hasUntriedWakeUps?: boolean
+  /** Whether `all` counts as incomplete only because the runtime cannot measure ticks, and the budget has not covered every guess. */
+  hasUntriedGuesses?: boolean
 }
 
 /** The highest cost of one context switch within a call. A preemption together with an expiry or a fault costs the same. */
@@ -71,6 +75,10 @@ export async function runSearchParts(plan: SearchPlan): Promise<SearchParts> {
   if (!parts.all?.isExhausted) await runLikely()
   if (parts.diverged > 0) await sampler.runAfterDivergence()
   await sampler.runSameTickStarts(plan.maxSchedules)
+  // A check of many similar programs gains more from further programs.
+  if (plan.createSample === undefined) await sampler.runGuesses(plan.maxSchedules)
+  if (parts.all?.isExhausted && sampler.hasUntriedGuesses)
+    return { ...parts, all: { ...parts.all, isExhausted: false }, hasUntriedGuesses: true }
   return { ...parts, hasUntriedWakeUps: sampler.hasUntriedWakeUps }
 }
 
@@ -176,10 +184,11 @@ export function searchSingleSwitches(
  * @param limit the option that would let the search go on
  */
 export function describeRemainder(
-  { ordered, all, singleSwitches, hasQuestions }: SearchParts,
+  { ordered, all, singleSwitches, hasQuestions, hasUntriedGuesses }: SearchParts,
   schedules: number,
   limit: 'schedules' | 'timeMs' | 'seconds',
 ): { readonly sentence: string; readonly isNormal: boolean } {
+  if (hasUntriedGuesses) return { sentence: describeUntriedStarts(), isNormal: false }
   if (ordered?.isExhausted)
     return {
       sentence: `Some late replies remain; if the calls share memory, raise ${limit} to cover the rest. The search covered every order at the servers in ${plural(ordered.schedules, 'schedule')}, and tried late replies in ${formatCount(schedules - ordered.schedules)} more.`,

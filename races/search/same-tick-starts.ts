@@ -39,10 +39,18 @@ export class SameTickStarts {
   readonly #replays: Set<string> = new Set()
   /** The candidates that have not run. */
   #candidates: Candidate[] = []
+  /** The replay strings of the starts that an estimated profile may have missed. */
+  readonly #guesses: string[] = []
+  #hasEstimates = false
   #plainStarts = 0
 
   constructor(usesServers: boolean) {
     this.#usesServers = usesServers
+  }
+
+  /** Whether a start remains untried although the runtime could not measure its tick, so that the likeliest may not have run first. */
+  get hasUntriedGuesses(): boolean {
+    return this.#hasEstimates && (this.#candidates.length > 0 || this.#guesses.length > 0)
   }
 
   /** Whether a start remains untried in a tick that wakes another call. */
@@ -72,8 +80,10 @@ export class SameTickStarts {
           this.#addCandidates(prefix + formatStepToken(steps, step), step, start, profile)
           // A newcomer with more awaits than the waker reaches the gap only if it starts first. A server's reply begins its tick.
           const mayFollow = step.kind === 'start' || (step.kind === 'reply' && !this.#usesServers)
-          if (mayFollow && profile.wakeOffset !== undefined)
-            this.#addCandidates(prefix + formatStepToken(steps, start), start, step, newcomerProfile)
+          const reversed = prefix + formatStepToken(steps, start)
+          if (mayFollow && profile.wakeOffset !== undefined) this.#addCandidates(reversed, start, step, newcomerProfile)
+          else if (mayFollow && profile.maxLength !== undefined && !this.#usesServers)
+            this.#addGuesses(reversed, step, 0, newcomerProfile.length)
         }
       },
     }
@@ -90,8 +100,19 @@ export class SameTickStarts {
     }
   }
 
-  #addCandidates(prefix: string, step: StepChoice, joiner: StepChoice, { length, wakeOffset }: TickProfile): void {
+  /** Yields a strategy for each guess that has not run. */
+  *takeGuesses(): Generator<SchedulingStrategy> {
+    for (; this.#guesses.length > 0; this.#guesses.shift()) yield new ReplayStrategy(this.#guesses[0] as string, chooseOldest)
+  }
+
+  #addGuesses(prefix: string, joiner: StepChoice, firstOffset: number, endOffset: number): void {
+    for (let offset = firstOffset; offset < endOffset; offset++) this.#guesses.push(prefix + formatOffsetToken(joiner, offset))
+  }
+
+  #addCandidates(prefix: string, step: StepChoice, joiner: StepChoice, { length, wakeOffset, maxLength }: TickProfile): void {
     const wakesOther = wakeOffset !== undefined
+    this.#hasEstimates ||= maxLength !== undefined
+    if (maxLength !== undefined && (wakesOther || !this.#usesServers)) this.#addGuesses(prefix, joiner, length, maxLength)
     const followsStart = step.kind === 'start'
     const pair = String([step.id, joiner.id, wakesOther])
     const repetition = (this.#repetitions.get(pair) ?? 0) + 1

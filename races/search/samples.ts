@@ -28,6 +28,8 @@ const sampleCounts = {
   withServers: { random: 16, sameTick: 60 },
   inMemory: { random: 60, sameTick: 500 },
 } as const
+/** The budget of the starts that an estimated tick may have missed, relative to that of the likely ones. */
+const guessFactor = 8
 /** The number of random schedules if runs do not repeat. */
 const randomSchedulesAfterDivergence = 100
 
@@ -50,6 +52,11 @@ export class Sampler {
   /** Whether a start remains untried in a tick that wakes another call. */
   get hasUntriedWakeUps(): boolean {
     return this.#starts.hasUntriedWakeUps
+  }
+
+  /** Whether a start remains untried on a runtime that cannot measure ticks. */
+  get hasUntriedGuesses(): boolean {
+    return this.#starts.hasUntriedGuesses
   }
 
   /** Wraps a strategy, so that the sampler learns from its run. */
@@ -89,6 +96,15 @@ export class Sampler {
     for (const strategy of this.#starts.takeStrategies()) {
       if (this.#sameTickRuns >= Math.min(limit, this.#counts.sameTick) || this.#plan.isOver()) return
       this.#sameTickRuns++
+      await this.#run(strategy)
+    }
+  }
+
+  /** Starts calls at every further microtask that a tick could have, on a runtime that cannot measure ticks. */
+  async runGuesses(limit: number): Promise<void> {
+    let budget = guessFactor * Math.min(limit, this.#counts.sameTick)
+    for (const strategy of this.#starts.takeGuesses()) {
+      if (budget-- === 0 || this.#plan.isOver()) return
       await this.#run(strategy)
     }
   }

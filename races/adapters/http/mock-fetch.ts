@@ -1,5 +1,7 @@
 /** Makes a function that the test has put in place of `fetch` a scheduling point. */
+
 import type { Patches } from '../../../runtime/patches.ts'
+import { isPatchedFetch } from '../../../runtime/unreported-io.ts'
 import { type CallContext, currentCall, currentContext } from '../../scheduler/context.ts'
 import { refuseIfFenced } from '../../scheduler/fence.ts'
 import { everything } from '../../scheduler/footprint.ts'
@@ -33,7 +35,7 @@ const mocks = new WeakMap<object, typeof fetch>()
 /** Wraps the global `fetch`, unless it is Node's own, whose requests are scheduled at their sockets. */
 export function wrapMockFetch(): void {
   const mock = globalThis.fetch
-  if (typeof mock !== 'function' || mocks.has(mock) || /\b(fetchImpl|lazyUndici)\b/.test(String(mock))) return
+  if (typeof mock !== 'function' || mocks.has(mock) || isPatchedFetch(mock) || /\b(fetchImpl|lazyUndici)\b/.test(String(mock))) return
   // A proxy keeps the mock's own members, such as its list of calls.
   globalThis.fetch = new Proxy(mock, { apply: callMock })
   mocks.set(globalThis.fetch, mock)
