@@ -1,4 +1,4 @@
-/** Collects what the oracle learns beside its verdicts, and words it for a report. No verdict depends on it. */
+/** Collects what the oracle learns beside its verdicts, and words it for a report. */
 import type { LateUnlock } from '../scheduler/leases.ts'
 import { describeLateUnlock } from './late-unlock.ts'
 import type { RaceOutcomePattern } from './outcome-pattern.ts'
@@ -8,6 +8,8 @@ export class OracleFindings {
   readonly reworded: Set<string> = new Set()
   /** The calls that some schedule has passed without. */
   readonly aborted: Set<string> = new Set()
+  /** The tables in which rows have changed in only some runs of one schedule. */
+  readonly disturbed: Set<string> = new Set()
   /** The patterns that an outcome was assumed to match; see `RaceOutcomePattern.matches`. */
   readonly assumed: WeakSet<RaceOutcomePattern> = new WeakSet()
   /** Whether a run has failed although some ways in which keys can expire or jobs can run were never tried. */
@@ -31,6 +33,10 @@ export class OracleFindings {
   listNotes(patterns: readonly RaceOutcomePattern[]): string[] {
     const generated = new Set(patterns.flatMap((pattern) => [...pattern.generated]))
     return [
+      ...[...this.disturbed].map(
+        (name) =>
+          `Another process, such as a parallel test, seems to write to ${name}; if its rows differ here, give this test its own schema.`,
+      ),
       ...(generated.size > 0 ? [`These values were treated as generated: ${[...generated].join(', ')}.`] : []),
       ...[...this.reworded].map((name) => `Some schedules refuse ${name} in other words than the serial orders do.`),
       ...(this.aborted.size > 0

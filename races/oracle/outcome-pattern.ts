@@ -40,9 +40,6 @@ const fraction = /^-?\d{1,9}\.\d+(e-\d+)?$/
  */
 const minUniqueIdLength = 6
 
-/** The variation of a value that `setup` has stored, such as a numbered email address. No race can hide in the words that vary. */
-const fixtureVariation = { isUnique: false, isFraction: false, shapes: [] }
-
 export class RaceOutcomePattern {
   readonly outcome: RaceOutcome
   /** The paths of the fields that have holes. */
@@ -250,9 +247,14 @@ export class RaceOutcomePattern {
   /** Splits a value into literal text and holes. */
   #split(value: Scalar, place: Place): readonly (string | TextHole)[] {
     const parts = place.split(value, this.outcome.clock, this.#ids)
-    const isMasked = place.isFixture && !place.isKey && (typeof value === 'string' || parts.every((part) => typeof part === 'string'))
-    const field = this.#varying?.get(place.name) ?? (isMasked ? fixtureVariation : undefined)
-    return field === undefined ? parts : maskVaryingWords(value, parts, field, place.words(), place.isKey)
+    const field = this.#varying?.get(place.name)
+    if (field !== undefined) return maskVaryingWords(value, parts, field, place.words(), place.isKey)
+    const hasHoles = parts.some((part) => typeof part !== 'string')
+    if (!place.isFixture || place.isKey || (hasHoles && typeof value !== 'string')) return parts
+    // No race can hide in what `setup` has generated. A random name can have any number of words, unless a stable one identifies it.
+    const isWhole = !hasHoles && !(String(value).match(/[a-z\d]+/gi) ?? []).some((word) => place.words().stable.has(word))
+    const variation = { isUnique: false, isFraction: false, shapes: [], isWhole: isWhole && !place.words().stable.has(String(value)) }
+    return maskVaryingWords(value, parts, variation, place.words(), false)
   }
 
   #compileScalar(value: Scalar, place: Place): ValuePattern {

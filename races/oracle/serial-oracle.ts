@@ -113,8 +113,6 @@ export class SerialOracle {
   readonly #varying: VaryingFields = new VaryingFields()
   /** The effects and files whose structure differs between runs of one serial order, so that only their number can be compared. */
   readonly #counted: Set<string> = new Set()
-  /** The tables in which rows have changed in only some runs of one schedule. */
-  readonly #disturbed: Set<string> = new Set()
   /** The variants of serial runs that have yet to run. The key of each is its order and answers as JSON, as in `#samples`. */
   readonly #deferred: Map<string, SerialVariant> = new Map()
   /** The sets of calls, as JSON, without which the orders have run since the last `runSerialOrders`. */
@@ -161,7 +159,7 @@ export class SerialOracle {
     const names = this.#varying.all.flatMap(({ name, isFraction }) => (isFraction ? [] : name))
     return [
       ...[...this.#counted].map((name) => `the content of ${name}, which varies between serial runs`),
-      ...[...this.#disturbed].map(
+      ...[...this.#findings.disturbed].map(
         (name) => `the rows of ${name} that change in only some runs of a schedule (written by a parallel test, or not reset by setup)`,
       ),
       ...(names.length === 0 ? [] : [`the parts of ${names.join(', ')} that vary between serial runs (generated, or not reset by setup)`]),
@@ -334,7 +332,7 @@ export class SerialOracle {
       for (const name of execution.conflicts) this.#findings.aborted.add(name)
     if (problem?.isMinor && ignoresMinor) return null
     if (problem?.kind !== 'outcome' && problem?.kind !== 'threw') return problem
-    if (await this.#explainByOtherWriter(execution)) return null
+    if (problem.kind === 'outcome' && (await this.#explainByOtherWriter(execution))) return null
     const mayBeVariant =
       execution.run.hasExpiredKey || execution.run.backgroundWork.hasStartedJob || execution.run.backgroundWork.earlyPolls > 0
     if (mayBeVariant && (await this.#explainByVariant(execution))) return null
@@ -403,10 +401,10 @@ export class SerialOracle {
       .filter((pattern) => this.#rules.ignoresResults || pattern.compare(outcome).results.length === 0)
       .flatMap((pattern) => pattern.listTablesWithExtraRows(outcome))
     const listCounts = ({ run }: RaceExecution): string => String(run.log.map(({ result = '' }) => /^[\d,]+ rows?\b/.exec(result)))
-    for (let i = 0; tables.length > 0 && i < (this.#disturbed.size > 0 ? maxProbes : minReplaysForExtraRows); i++) {
+    for (let i = 0; tables.length > 0 && i < (this.#findings.disturbed.size > 0 ? maxProbes : minReplaysForExtraRows); i++) {
       const [again, hasPassed] = await this.#replay(execution)
       if (!hasPassed || listCounts(again) !== listCounts(execution)) continue
-      for (const name of tables) this.#disturbed.add(name)
+      for (const name of tables) this.#findings.disturbed.add(name)
       return true
     }
     return false
@@ -592,7 +590,7 @@ export class SerialOracle {
       if (!hasCheck && hasTimeMoved && pattern.hasVaryingFraction) throw new ElapsedTimeError()
       if (hasCheck || this.#matches(pattern, previous, ignoresResults)) return
       for (const name of Object.keys({ ...previous.state, ...repeated.state }).filter(isTableName))
-        if (elementsOf(previous.state[name])?.length !== elementsOf(repeated.state[name])?.length) this.#disturbed.add(name)
+        if (elementsOf(previous.state[name])?.length !== elementsOf(repeated.state[name])?.length) this.#findings.disturbed.add(name)
       // A run that skips no IDs shows which numbers are computed from them.
       if (repeated.clock.idRanges?.size && this.#matches(addSample((await this.#runner.run(order, answers)).execution.outcome), previous))
         return

@@ -3,7 +3,7 @@ import { growOnlySet, register } from 'counterpoint/histories'
 import type { Spec } from 'counterpoint/properties'
 import fc from 'fast-check'
 import { Redis } from 'ioredis'
-import { defineOptions, type RaceProgram } from '../../../races/programs/testing/program.ts'
+import { createSchema, defineOptions, type RaceProgram } from '../../../races/programs/testing/program.ts'
 import type { LockSubject, ObjectSubject } from '../object-cases.ts'
 
 type RunJob = (job: () => Promise<unknown>) => Promise<unknown>
@@ -191,4 +191,27 @@ const orphanedKey: RaceProgram = {
 
 export const reportedLocks: readonly LockSubject[] = [retakenMutex, doubledPermit]
 export const reportedObjects: readonly ObjectSubject[] = [refilledTier, overtakenSnapshot]
-export const reportedPrograms: readonly RaceProgram[] = [sharedWait, orphanedKey]
+/** A queue locks a job's row to deduplicate it, which excludes nobody while the row is missing; see docs/results/bugs-found.md. */
+const lockOnMissingRow: RaceProgram = {
+  name: 'lock on a missing row',
+  servers: ['postgres'],
+  symptom: /throws "duplicate key value/,
+  async open(variant, urls) {
+    const pool = await createSchema(urls.postgres, 'missing_row', 'create table jobs (id text primary key)')
+    async function enqueue(): Promise<string> {
+      const client = await pool.connect()
+      try {
+        await client.query('begin')
+        if ((await client.query("select from jobs where id = 'mail' for update")).rowCount === 1) return 'duplicate'
+        const { rowCount } = await client.query(`insert into jobs values ('mail') ${variant === 'fixed' ? 'on conflict do nothing' : ''}`)
+        return rowCount === 1 ? 'queued' : 'duplicate'
+      } finally {
+        await client.query('commit').finally(() => client.release())
+      }
+    }
+    const options = defineOptions({ setup: () => pool.query('delete from jobs'), calls: { first: enqueue, second: enqueue } })
+    return { options, close: () => pool.end() }
+  },
+}
+
+export const reportedPrograms: readonly RaceProgram[] = [sharedWait, orphanedKey, lockOnMissingRow]

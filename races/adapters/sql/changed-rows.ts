@@ -28,7 +28,9 @@ export function listChangedRows(changes: TableChanges, key: readonly string[]): 
 
 /** Reads the changes to a large table without transferring its other rows each time. */
 export class TableFollower {
-  readonly #rows: RowCounts = new Map()
+  /** The rows at the latest full reading, and the changes since then. */
+  #baseline: readonly object[] = []
+  readonly #difference: RowCounts = new Map()
   #source: { readonly relation: SqlRelation; readonly readChanges: () => Promise<TableChanges> } | undefined
 
   /** Returns the changes since the previous call. At first, all rows are new. */
@@ -38,11 +40,16 @@ export class TableFollower {
       // Each change of the schema creates new relations.
       const source = previous?.relation === relation ? previous : { relation, readChanges: monitor.followTable(relation) }
       this.#source = undefined
-      const { added, removed } = await source.readChanges()
-      const changes = { added, removed: source === previous ? removed : listRows(this.#rows, 1) }
-      applyChanges(this.#rows, changes)
+      const changes = await source.readChanges()
       this.#source = source
-      return changes
+      if (source === previous) {
+        applyChanges(this.#difference, changes)
+        return changes
+      }
+      const removed = listRows(applyChanges(this.#difference, { added: this.#baseline, removed: [] }), 1)
+      this.#baseline = changes.added
+      this.#difference.clear()
+      return { added: changes.added, removed }
     })
   }
 }

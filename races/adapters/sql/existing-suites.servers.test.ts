@@ -147,7 +147,7 @@ for (const { name, skipNote, start, connect, serial } of clients)
       server = await start()
       db = await connect(server.url)
       await query(`create table teams (id ${serial}, token varchar(36))`)
-      await query('create table users (id varchar(36) primary key, team_id int, email varchar(40), position int, credits int)')
+      await query('create table users (id varchar(36) primary key, team_id int, email varchar(40), name text, position int, credits int)')
       await query('create table stock (shop int, item int, n int, primary key (shop, item))')
       await query('create table journal (n int)')
       await query('insert into stock values (1, 1, 0), (1, 2, 0)')
@@ -157,11 +157,15 @@ for (const { name, skipNote, start, connect, serial } of clients)
       await server?.stop()
     })
 
+    const createName = (): string => ['Ann Lee', 'Bob van Dam', 'Cy'][emails % 3] as string
+
     /** Returns the condition that selects a new user. Like a factory, it deletes nothing. */
     async function createUser(credits = 10): Promise<string> {
       const id = randomUUID()
       await query(`insert into teams (token) values ('${id}')`)
-      await query(`insert into users select '${id}', max(id), 'user${++emails}@example.com', ${emails}, ${credits} from teams`)
+      await query(
+        `insert into users select '${id}', max(id), 'user${++emails}@example.com', '${createName()}', ${emails}, ${credits} from teams`,
+      )
       return `id = '${id}'`
     }
     const spend = async (user: string) => void (await query(`update users set credits = credits - 1 where ${user}`))
@@ -180,7 +184,7 @@ for (const { name, skipNote, start, connect, serial } of clients)
       expect(message).toContain('differs at table users.credits.')
     }
 
-    it('tells a race from its fix if setup adds a user with a new ID, team and email address', expectToTellFromFix)
+    it('tells a race from its fix if setup adds a user with a new ID, team, name and email address', expectToTellFromFix)
 
     it('sees which of two new rows is updated, although only their old values tell them apart', async () => {
       const setup = async () => [await createUser(1), await createUser(2), await resetStock()] as const
@@ -297,6 +301,18 @@ for (const { name, skipNote, start, connect, serial } of clients)
         const { exhausted, warnings } = await checkRaces({ ...options, calls: twice(spend) })
         expect([exhausted, warnings.join()]).toEqual([false, expect.stringContaining('parallel test')])
         expect((await raceOf(checkRaces({ ...options, calls: twice(spendRacily) }))).message).toMatch(/this schedule: .*credits: 9/)
+      })
+
+      it('names parallel tests in the report if they disturb every later run of a schedule', async () => {
+        let isOverlapping = false
+        const options = await disturb((run) => Number(run === 2 || isOverlapping))
+        let active = 0
+        const call = async (user: string) => {
+          isOverlapping = ++active > 1
+          await spend(user)
+          active--
+        }
+        expect((await raceOf(checkRaces({ ...options, calls: twice(call) }))).message).toContain('such as a parallel test')
       })
 
       it('names parallel tests if no two runs are alike', async () => {
