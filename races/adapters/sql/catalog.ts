@@ -67,7 +67,7 @@ export interface SqlAccess {
   readonly runsCode: boolean
   /** The tables whose IDs the statement can see. */
   readonly used: readonly SqlRelation[]
-  /** The tables that the statement can change. */
+  /** The tables that the statement can change, or lock so that they cannot be read before a later statement changes them. */
   readonly changed: readonly SqlRelation[]
   /** The tables in `changed` that the statement or its code names, and the tables to which their changes cascade. */
   readonly written: readonly SqlRelation[]
@@ -186,10 +186,11 @@ export class SqlCatalog {
       : []
     const changed = [...new Set([...relations, ...nearby])].filter(isChangeable)
     const canEscape = isDynamic && this.relations.some((table) => table.isStored && !changed.includes(table))
+    const onlyLocks = sql.verbs.includes('lock') && !changesRows
     return {
       runsCode,
       used: closeOver([...named, ...changed], (table) => this.#findParents(table)),
-      changed,
+      changed: onlyLocks ? this.analyze({ ...sql, changesRows: true }, searchPath, text).changed : changed,
       written: relations.filter(isChangeable),
       filled: runsCode ? changed : targets,
       isCheckThenWrite: runsStatements || (changesRows && !readsOnlyOwnRows(sql, [...named])),

@@ -43,7 +43,7 @@ export class ConnectionView extends SqlDatabase {
   async analyze(sql: ParsedSql, searchPath: readonly string[], text: () => string): Promise<ResolvedAccess | undefined> {
     let database = this.shared
     let access = database.catalog?.analyze(sql, searchPath, text)
-    if (access === undefined || sql.isControl) return access && { ...access, database }
+    if (access === undefined || (sql.isControl && access.changed.length === 0)) return access && { ...access, database }
     const temporary = (await this.session.findTemporaryTables(sql.targets, access.runsCode)).map(describeTemporaryTable)
     const listUnknown = ({ unknownTargets }: SqlAccess): string[] =>
       unknownTargets.map(({ name }) => name).filter((name) => !temporary.some((table) => table.name === name))

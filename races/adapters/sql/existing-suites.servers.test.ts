@@ -263,6 +263,19 @@ for (const { name, skipNote, start, connect, serial } of clients)
 
     if (name !== 'pg' && name !== 'mysql2') return
 
+    it('reads the initial rows of a table before a call locks it', async () => {
+      const other = await connect(server.url)
+      onTestFinished(async () => void (await other.end()))
+      const [lock, unlock] = name === 'pg' ? ['begin; lock stock', 'commit'] : ['lock tables stock write', 'unlock tables']
+      const call = (send: Query) => async () => {
+        await send(lock)
+        await addRacily(1, send)
+        await send(unlock)
+      }
+      const calls = { a: call(query), b: call(other.query) }
+      expect(await checkRaces({ setup: () => resetStock(), calls, separate: true })).toMatchObject({ exhausted: true, warnings: [] })
+    })
+
     it('says that the calls shared a transaction of the test, although the first has committed it', async () => {
       const call = () => add(1).then(async () => void (await query('commit')))
       await query('begin')

@@ -84,6 +84,8 @@ export class StoredTables {
     )
     const fresh = uniqBy([...changed, ...aliases], identify).filter((table) => !this.#changed.has(identify(table)))
     for (const table of fresh) this.#changed.set(identify(table), table)
+    // A search with `check` or `observe` never takes a snapshot.
+    if (this.#regular === undefined) return
     const isIrregular = (table: UsedTable): boolean => this.#regular?.has(this.#label(table)) === false
     // A read within a call's transaction could fix its snapshot too early.
     const wanted = fresh.filter(
@@ -100,7 +102,7 @@ export class StoredTables {
     if (!sql.isControl && (sql.changesSession || access.setsConfiguration)) await this.#reader.noteIdentity(view, access, true)
   }
 
-  /** Returns the changed rows, by table. The first snapshot of a search must not be compared, since it lacks the baselines. */
+  /** Returns the changed rows, by table. The first snapshot of a search only finds the regular tables, and must not be compared. */
   async snapshot(run: Run): Promise<Record<string, unknown>> {
     const changed = new Map([...this.#changed.values()].map((table) => [this.#label(table), table]))
     const untouched = [...(this.#regular ?? [])].filter(([label]) => !changed.has(label))
@@ -166,9 +168,10 @@ export class StoredTables {
       if (follower !== undefined) await follow({ ...table, relation }, follower)
       else getOrMake(batches, database, () => []).push({ ...table, relation })
     }
+    const limit = isInitial || this.#regular === undefined ? maxReadRows + 1 : undefined
     for (const [database, batch] of batches) {
       const relations = batch.map(({ relation }) => relation)
-      const contents = await database.use((monitor) => monitor.readTables(relations, isInitial ? maxReadRows + 1 : undefined))
+      const contents = await database.use((monitor) => monitor.readTables(relations, limit))
       for (const [i, table] of batch.entries()) {
         const rows = contents[i] as object[]
         if (isInitial && rows.length > maxReadRows) await follow(table, new TableFollower())

@@ -77,7 +77,7 @@ export class TableReader {
       const writes = getOrMake(this.#writes, identify({ database: view, relation }), create)
       writes.views.add(relation.isTemporary ? view : access.database)
       writes.isPrivileged ||= access.isPrivileged
-      writes.hasDeleted ||= !sql.targets.some(({ name }) => name === relation.name) || sql.tokens.includes('delete')
+      if (!sql.isControl) writes.hasDeleted ||= !sql.targets.some(({ name }) => name === relation.name) || sql.tokens.includes('delete')
     }
     if (!sql.isControl) await this.noteIdentity(view, access, false)
   }
