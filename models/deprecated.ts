@@ -1,4 +1,4 @@
-/** The released names and values of the bundled models' constants that have been renamed. They keep working. */
+/** The released names and values of the bundled models' constants that have changed since. They keep working. */
 import type { DeprecatedConstants } from '../checker/internal.ts'
 
 const judge = { name: 'check' }
@@ -31,3 +31,14 @@ const byModel: Readonly<Record<string, DeprecatedConstants>> = {
 export function deprecatedConstantsOf(model: string): DeprecatedConstants | undefined {
   return Object.hasOwn(byModel, model) ? byModel[model] : undefined
 }
+
+/** The values that the preset `thorough` gave up to version 0.5.0 to the constants that it has since enlarged, by model. */
+export const formerThoroughConstants: ReadonlyMap<string, Readonly<Record<string, number | string>>> = new Map(
+  Object.entries({
+    raft: { crashes: 1 },
+    dynamo: { drops: 0 },
+    chubby: { failovers: 1 },
+    replication: { clients: 'wr wr rr' },
+    transactions: { workload: 'r[x] w[y] c | r[y] w[p] c | r[P] u[x] c | w[y] a' },
+  }),
+)

@@ -21,6 +21,7 @@ import { thrownText, UserError } from '../../core/errors.ts'
 import { formatSteps, plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { visible } from '../../core/text/text.ts'
+import { formerThoroughConstants } from '../../models/deprecated.ts'
 import { sourceFilesOf } from '../loading/import-graph.ts'
 import type { LoadedModel } from '../loading/load-model.ts'
 import { digestSources, packagesKey, type SourceDigests } from '../loading/source-digests.ts'
@@ -98,15 +99,17 @@ export function openCheckpoint(flag: '--disk' | '--resume', directory: string, c
 }
 
 /**
- * Adds to a request the saved values of the constants that the model would derive. The version that saved the checkpoint may have chosen
- * others for the same command.
+ * Adds to a request the saved values of the constants that the model would derive, and the former values of its preset if the checkpoint has
+ * those. The version that saved the checkpoint may have chosen other constants for the same command.
  */
 export function withSavedConstants(request: CheckRequest, model: Model, directory: string): CheckRequest {
   const manifest = model.spec.questions === undefined ? null : readManifest(join(directory, 'search.json'))
   if (manifest === null || 'problem' in manifest || manifest.search.model !== model.name) return request
   const saved = upgradeConstants(manifest.search.constants, model.spec.deprecatedConstants)
   const derived = selectConstants(model, request).derived.flatMap(({ constants }) => Object.keys(constants))
-  return { ...request, constants: { ...pick(saved, derived), ...request.constants } }
+  const former = Object.entries((request.preset === 'thorough' && formerThoroughConstants.get(model.name)) || {})
+  const kept = former.flatMap(([name, value]) => (saved[name] === value ? [name] : []))
+  return { ...request, constants: { ...pick(saved, [...derived, ...kept]), ...request.constants } }
 }
 
 /** Returns the directory itself and its restarts, as far as they hold a manifest, oldest first. */

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { check, program } from '../../checker/index.ts'
+import { formerThoroughConstants } from '../../models/deprecated.ts'
 import { transactions } from '../../models/index.ts'
 import { runCli } from '../testing/io.ts'
 import { runPrinted } from '../testing/negative-cells.ts'
@@ -44,6 +45,17 @@ it('resumes a checkpoint with the constants that it was saved with, not with tho
   const { stdout, stderr } = await runCli([...command, '--resume', 'search'], { cwd })
   expect(stderr).toBe('')
   expect(JSON.parse(stdout)).toMatchObject({ verdict: 'holds', constants: { clients: 'w rr' } })
+})
+
+it.each([...formerThoroughConstants])('resumes a checkpoint of %s that was saved with the former preset thorough', async (model, former) => {
+  const cwd = mkdtempSync(join(tmpdir(), 'counterpoint-questions-'))
+  onTestFinished(() => rmSync(cwd, { recursive: true }))
+  const command = ['check', model, '--preset', 'thorough', '--json', '--max-states']
+  const flags = Object.entries(former).flatMap(([name, value]) => ['--set', `${name}=${value}`])
+  await runCli([...command, '20', ...flags, '--disk', 'search'], { cwd })
+  const { stdout, stderr } = await runCli([...command, '100', '--resume', 'search'], { cwd })
+  expect(stderr).toBe('')
+  expect(JSON.parse(stdout)).toMatchObject({ limit: 'states', constants: former })
 })
 
 const survey = async (workload: string, ...flags: string[]) =>

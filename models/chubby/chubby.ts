@@ -92,7 +92,7 @@ export const chubby: Model = defineModel({
   },
   deprecatedConstants: deprecatedConstantsOf('chubby'),
   questions,
-  presets: { thorough: { constants: { failovers: 1, deaths: 1, grace: 1 } } },
+  presets: { thorough: { constants: { failovers: 2, deaths: 1, grace: 1 } } },
   design: describeDesign,
   scope: (c) =>
     describeScope(

@@ -83,7 +83,7 @@ export const raft: Model = defineModel({
   },
   minimums: (c) => ({ inFlight: 2 * (c.servers - 1) }),
   questions,
-  presets: { thorough: { constants: { maxLog: 2, inFlight: 2, drops: 1, duplicates: 1 } } },
+  presets: { thorough: { constants: { maxLog: 2, inFlight: 2, crashes: 2, drops: 1, duplicates: 1 } } },
   design: (c) =>
     [
       `a crashed server restarts with its term, vote and log${c.diskLoss > 0 ? ', or with an empty disk under the same identity' : ''}`,
