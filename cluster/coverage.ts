@@ -5,7 +5,7 @@ import { type CaveatSet, findVacuity, mergeCaveatSets } from '../properties/revi
 import type { ClusterFaultKind } from './engine/plan.ts'
 import { createSample, mergeSamples, type RunSample } from './engine/sample.ts'
 
-/** What some runs without a violation have shown about a consistency level. */
+/** The evidence for a consistency level in runs without a violation. */
 export interface LevelCoverage extends CaveatSet {
   /** Whether the level has held in a history that could have violated it. */
   readonly hasHeld: boolean

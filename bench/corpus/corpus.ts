@@ -6,7 +6,7 @@ import { provedScopes } from '../deep/proofs.ts'
 import type { CorpusCase } from './case.ts'
 import { listLockCases, listObjectCases } from './object-cases.ts'
 import { listOperationsCases } from './operations-cases.ts'
-import { createModelCase, createProofCase, listClusterCases, listReplicaCases } from './protocol-cases.ts'
+import { createModelCase, createProofCase, listClusterCases, listReplicaCases, provedProtocols } from './protocol-cases.ts'
 import { listRaceCases } from './race-cases.ts'
 import { raftCases } from './raft-cases.ts'
 import { listReplayCases } from './replay-cases.ts'
@@ -38,6 +38,6 @@ export const corpus: readonly CorpusCase[] = [
   ...replayed.flatMap(listReplayCases),
   ...editedModelCases,
   ...designCases,
-  ...deepModelNames.map(createModelCase),
-  ...provedScopes.map(createProofCase),
+  ...[...deepModelNames, 'scylla-lwt-read'].map(createModelCase),
+  ...[...provedScopes, ...provedProtocols].map(createProofCase),
 ]

@@ -3,6 +3,7 @@ import { check, type Model } from 'counterpoint'
 import { ClusterError, type ClusterOptions, type ClusterProgramOptions, checkCluster } from 'counterpoint/cluster'
 import once from 'lodash/once.js'
 import type { TestProtocol } from '../../cluster/testing/protocols.ts'
+import { deepModelNames } from '../deep/names.ts'
 import type { ProvedScope } from '../deep/proofs.ts'
 import { type CorpusCase, seeds, unvaried } from './case.ts'
 import { formatInstallNote, type Untyped } from './releases.ts'
@@ -23,6 +24,14 @@ export interface ReplicaSubject {
 
 const clusterRuns = { bug: 5000, fix: 300 } as const
 const modelStates = { bug: 1_000_000, fix: 10_000 } as const
+
+/** The models of subjects/protocols whose fixes are proved. That of `scylla-lwt-read` is too large wherever it has its bug. */
+export const provedProtocols: readonly ProvedScope[] = [
+  { name: 'ccf-nack-match', constants: { writes: 2, appends: 3 }, states: 1 },
+  { name: 'cockroach-epoch-lease', constants: { ticks: 2, heartbeats: 1, attempts: 2 }, states: 13_619 },
+  { name: 'elastic-local-checkpoint', constants: {}, states: 160_047 },
+  { name: 'tikv-rollback-collapse', constants: {}, states: 10_952_960 },
+]
 
 export function listClusterCases(name: string, { bugs, create }: TestProtocol): CorpusCase[] {
   return seeds.flatMap((seed) => {
@@ -64,7 +73,7 @@ function countRuns(search: Promise<unknown>, isBug: (error: ClusterError) => boo
   )
 }
 
-/** Returns the case of a model of bench/deep, with the default seed. */
+/** Returns the case of a model with the bug `b`, with the default seed. */
 export function createModelCase(name: string): CorpusCase {
   return {
     subject: name,
@@ -82,7 +91,7 @@ export function createModelCase(name: string): CorpusCase {
   }
 }
 
-/** Returns the case of a model of bench/deep at constants at which its fix must be proved, without more states than are recorded. */
+/** Returns the case of a model with the bug `b`, at constants at which its fix must be proved, without more states than are recorded. */
 export function createProofCase({ name, constants, states }: ProvedScope): CorpusCase {
   return {
     subject: name,
@@ -101,5 +110,6 @@ export function createProofCase({ name, constants, states }: ProvedScope): Corpu
 }
 
 async function loadDeepModel(name: string): Promise<Model> {
-  return Object.values(await import(`../deep/${name}.ts`))[0] as Model
+  const folder = deepModelNames.includes(name) ? '../deep' : './subjects/protocols'
+  return Object.values(await import(`${folder}/${name}.ts`))[0] as Model
 }

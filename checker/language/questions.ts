@@ -69,10 +69,10 @@ export interface DerivedConstants {
   readonly why: string
 }
 
-/** Constants of a check that keep it from testing all that it asks about. */
+/** A reason why a check has not tested all that it asks about, which is usually its constants. */
 export interface Obstacle {
   /** The warning, which `warnings` also contains. */
   readonly warning: string
-  /** The values that remove the obstacle. */
+  /** The values that remove the obstacle. It is empty if none are known. */
   readonly constants: Readonly<Record<string, ConstantValue>>
 }

@@ -179,7 +179,7 @@ test('the same budget finds each known bug', () => {
 `
 
 const starterTest = `import { test } from 'vitest'
-import { assertBreaks, assertHolds } from 'counterpoint/assert'
+import { assertBreaks, assertExplainedBy, assertHolds } from 'counterpoint/assert'
 import model from './first-model.ts'
 
 test('a retried payment is charged once', () => {
@@ -188,5 +188,11 @@ test('a retried payment is charged once', () => {
 
 test('without deduplication, a retried payment is charged twice', () => {
   assertBreaks(model, 'chargedOnce', { bugs: ['${starterBug}'] })
+})
+
+// A model that cannot take these steps would pass for the wrong reason. Hidden actions may occur anywhere.
+test('a payment can be retried after a lost reply', () => {
+  const scenario = [{ action: 'send' }, { action: 'loseReply' }, { action: 'send' }, { action: 'receive', state: { charges: 1 } }]
+  assertExplainedBy(scenario, model, { hidden: ['handle'] })
 })
 `

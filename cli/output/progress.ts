@@ -89,7 +89,9 @@ export function progressText(progress: Progress, isWalking = false): string {
 
 function describeProof({ proof }: Progress): string {
   if (proof === undefined) return ''
-  return proof.proved.length > 0 ? `proved ${proof.proved.join(', ')}; ` : `proof at ${formatCount(proof.distinct)} states; `
+  return proof.proved.length > 0
+    ? `proved ${proof.proved.join(', ')}; `
+    : `reduced search: ${formatCount(proof.distinct)} states; full search: `
 }
 
 /** Formats an estimate, rounded up to two significant digits. */

@@ -55,10 +55,10 @@ function drawTrace(model: Model, trace: TraceDocument, { verbose, printing }: Re
   return showTrace(model, trace, { ...printing, verbose, title: verbose || model.spec.display === undefined })
 }
 
-/** A warning that puts a pass in doubt, and the command that settles it. */
+/** A warning that puts a pass in doubt, and the command that settles it, if there is one. */
 interface UrgentWarning {
   readonly warning: string
-  readonly command: string
+  readonly command: string | null
 }
 
 /** Returns the violations beyond the bounds, and the constants that keep the check from testing what it asks about. */
@@ -73,14 +73,20 @@ function listUrgentWarnings(result: CheckResult, request: CheckRequest): Record<
       // The default strategy repeats what a breadth-first search has found.
       command: reproduceCommand({ ...unlimited, ...changes, ...(strategy === 'swarm' && { strategy }) }),
     })),
-    obstacles: obstacles.map(({ warning }) => ({ warning, command: reproduceCommand({ ...unlimited, constants }) })),
+    obstacles: obstacles.map(({ warning, constants: own }) => ({
+      warning,
+      command: Object.keys(own).length > 0 ? reproduceCommand({ ...unlimited, constants }) : null,
+    })),
   }
 }
 
 /** Formats warnings with their commands. Consecutive warnings share a command if they can. */
 function formatUrgentWarnings(urgent: readonly UrgentWarning[], printing: TextOutputOptions): string {
   return urgent
-    .map(({ warning, command }, i) => `${warningsText([warning], printing)}${command === urgent[i + 1]?.command ? '' : `  ${command}\n`}`)
+    .map(
+      ({ warning, command }, i) =>
+        `${warningsText([warning], printing)}${command === null || command === urgent[i + 1]?.command ? '' : `  ${command}\n`}`,
+    )
     .join('')
 }
 

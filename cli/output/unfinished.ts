@@ -14,8 +14,10 @@ export function suggestAfterLimit(result: CheckResult, { model, constants }: Pro
   const { maxStates: _states, time: _time, timeMs: _timeMs, requireExhaustive: _required, ...unlimited } = request
   const canUseSymmetry = result.symmetry === null && result.unreduced === null && request.symmetry !== false
   const canInfer = request.strategy !== 'dfs' && request.maxDepth === undefined
+  // A proof that has not finished would get all the work.
+  const isReducible = result.reduce?.status === 'suggested' || result.proof?.proved.length === 0
   const reductions = {
-    ...(result.reduce?.status === 'suggested' && { reduce: canInfer ? ('infer' as const) : true }),
+    ...(isReducible && { reduce: canInfer ? ('infer' as const) : true }),
     ...(canUseSymmetry && isAccepted(model, { ...unlimited, symmetry: true }) && { symmetry: true }),
   }
   const reduced = { ...unlimited, ...reductions }

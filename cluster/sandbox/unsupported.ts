@@ -20,7 +20,7 @@ interface RealIo {
   readonly what: string
   /** The class of Node that does the I/O. */
   readonly className?: string
-  /** What to do instead, if the general advice does not apply. */
+  /** The advice that replaces the general one, if that does not apply. */
   readonly remedy?: string
 }
 

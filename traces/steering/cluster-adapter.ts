@@ -67,7 +67,7 @@ export class ClusterAdapter implements InexactAdapter {
   readonly #host: NodeHost
   /** The number of nodes in the model's networks. The messages of any further nodes are outside the model. */
   readonly #modelNodes: number
-  /** What the finished runs have shown about the levels of `consistency`. */
+  /** The coverage of the levels of `consistency` by the finished runs. */
   #levels: LevelsCoverage = {}
   /** The warning about the first difference that each kind of timer has caused. */
   readonly #timerWarnings: Map<string, string> = new Map()
