@@ -1,5 +1,5 @@
 /** Searches the schedules of concurrent calls for a race. */
-import { badOption, thrownText } from '../core/errors.ts'
+import { badOption, thrownText, UserError } from '../core/errors.ts'
 import { withPrintedProgress } from '../core/progress.ts'
 import { plural } from '../core/text/quantities.ts'
 import { elapsedMs } from '../runtime/real-time.ts'
@@ -8,8 +8,8 @@ import { type ExecutionSettings, type RaceExecution, type RaceExecutor, raceDefa
 import type { GivenOperationsOptions } from './operations/options.ts'
 import { searchOperations } from './operations/search.ts'
 import { type AnyRaceOptions, type GivenRaceOptions, type RaceSearchResult, resolveRaceOptions } from './options.ts'
+import { LastingRefusalError } from './oracle/lasting-refusals.ts'
 import { ElapsedTimeError, type RaceProblem, SerialOracle } from './oracle/serial-oracle.ts'
-import { chooseSerially } from './oracle/serial-runs.ts'
 import { describeRace, RaceError, type RaceFailure, type RaceReport, type RaceTimeline } from './report.ts'
 import { hasAdoptedWork, rawContext } from './scheduler/context.ts'
 import type { Run } from './scheduler/run.ts'
@@ -74,6 +74,11 @@ interface FailedExecution {
   readonly problem: RaceProblem
 }
 
+interface FoundFailure extends FailedExecution {
+  /** The number of schedules up to the failing one. */
+  readonly schedules: number
+}
+
 class RaceSearch {
   readonly #options: AnyRaceOptions
   readonly #executor: RaceExecutor
@@ -88,9 +93,11 @@ class RaceSearch {
   /** The number of consecutive runs with operations from outside; see `#isDisturbed`. */
   #disturbances = 0
   /** The worst failure so far. */
-  #found: (FailedExecution & { readonly schedules: number }) | undefined
+  #found: FoundFailure | undefined
   /** The latest run of a concurrent schedule. */
   #last: RaceExecution | undefined
+  /** The run that the oracle is judging. */
+  #judged: RaceExecution | undefined
 
   constructor(options: AnyRaceOptions, executor: RaceExecutor, coverage: SearchCoverage) {
     this.#options = options
@@ -99,11 +106,31 @@ class RaceSearch {
     this.#coverage = coverage
   }
 
+  /** Runs the search. An error after a failure has shown, such as one of `setup`, becomes a note in the report of that failure. */
   async run(): Promise<RaceSearchResult | RaceReport> {
-    const { calls, replay, seconds = Number.POSITIVE_INFINITY, separate, schedules: budget, requireExhaustive } = this.#options
-    // The first run opens connections and loads modules, which later runs do not.
-    const positions = Object.keys(calls).map((_, i) => i)
-    const { run: first } = await this.#executor.execute({ choose: (steps) => chooseSerially(steps, positions) }, { isSerial: true })
+    try {
+      return await this.#search()
+    } catch (error) {
+      if (error instanceof ElapsedTimeError || this.#options.signal?.aborted) throw error
+      const found = this.#found ?? this.#findUnconfirmed(error)
+      if (found === undefined) throw error
+      const work = this.#found === undefined ? 'confirm this race with fresh serial runs' : 'finish examining this race'
+      return this.#report(found, found.schedules, [`The search could not ${work}: ${thrownText(error).replace(/^checkRaces: /, '')}`])
+    }
+  }
+
+  /** Returns the failure whose confirmation an error has interrupted, unless that error shows the test to be at fault. */
+  #findUnconfirmed(error: unknown): FoundFailure | undefined {
+    const execution = this.#judged
+    if (execution === undefined) return undefined
+    if (error instanceof LastingRefusalError ? error.affects(execution) : error instanceof UserError) return undefined
+    const problem = this.#oracle.peekDifference(execution)
+    return problem === null ? undefined : { execution, problem, schedules: this.#schedules + 1 }
+  }
+
+  async #search(): Promise<RaceSearchResult | RaceReport> {
+    const { replay, seconds = Number.POSITIVE_INFINITY, separate, schedules: budget, requireExhaustive } = this.#options
+    const { run: first } = await this.#oracle.warmUp()
     await this.#oracle.runSerialOrders()
     if (replay !== undefined) return this.#runReplay(replay)
     this.#deadlineMs = elapsedMs() + (this.#options.timeMs ?? 1000 * seconds)
@@ -130,7 +157,11 @@ class RaceSearch {
     const continuations = first.callClock.ticks > 1 ? [() => 0, chooseOldest] : [() => 0]
     for (const choose of continuations)
       if (!separate && this.#found === undefined) this.#count(await this.#attempt({ choose }, { startsTogether: true }), true)
-    if (this.#found !== undefined) return this.#explain(await this.#simplify(this.#found), this.#found.schedules)
+    if (this.#found !== undefined) {
+      this.#found = { ...this.#found, ...(await this.#simplify(this.#found)) }
+      return this.#explain(this.#found)
+    }
+    await this.#oracle.recheckRefusals(this.#last as RaceExecution)
 
     const isExhausted = all?.isExhausted === true
     if (diverged > 0)
@@ -154,8 +185,9 @@ class RaceSearch {
 
   async #runReplay(replay: string): Promise<RaceSearchResult | RaceReport> {
     const failure = await this.#attempt(new ReplayStrategy(replay), { startsTogether: replay.startsWith('+') })
-    if (failure !== null) return this.#explain(failure, 1)
-    this.#count(null, false)
+    this.#count(failure, false)
+    if (this.#found !== undefined) return this.#explain(this.#found)
+    await this.#oracle.recheckRefusals(this.#last as RaceExecution)
     if (this.#last?.replay !== replay)
       this.#coverage.assumptions.add('The replay string does not fit this code, so a similar schedule was run.')
     return this.#coverage.conclude({ schedules: 1, exhausted: false }, this.#oracle)
@@ -207,24 +239,26 @@ class RaceSearch {
   async #attempt(strategy: SchedulingStrategy, settings: ExecutionSettings = {}, ignoresMinor = false): Promise<FailedExecution | null> {
     this.#options.onProgress?.(`${plural(this.#schedules, 'schedule')}${this.#found === undefined ? '' : '; examining a race'}`)
     const execution = await this.#executor.execute(strategy, { ...settings, expiryLimitMs: this.#oracle.expiryLimitMs })
+    this.#judged = execution
     const problem = await this.#oracle.findProblem(execution, ignoresMinor)
+    this.#judged = undefined
     this.#last = execution
     return problem === null ? null : { execution: problem.followUp ?? execution, problem }
   }
 
   /** Replays a failure to record its source locations, and builds the report. */
-  async #explain(found: FailedExecution, schedules: number): Promise<RaceReport> {
+  async #explain(found: FoundFailure): Promise<RaceReport> {
     const { replay } = found.execution
     const again = await this.#attempt(new ReplayStrategy(replay), { startsTogether: replay.startsWith('+'), locates: true })
-    const { execution, problem } = again ?? found
-    const { run, outcome } = execution
+    const notes = again === null ? ['The failure did not occur again on replay, so something is nondeterministic or not controlled, such as a parallel test that uses the same data.'] : []
+    return { ...this.#report(again ?? found, found.schedules, notes), replay }
+  }
+
+  #report({ execution, problem }: FailedExecution, schedules: number, firstNotes: readonly string[]): RaceReport {
+    const { run, outcome, replay } = execution
     const hasEarlyExpiry = run.log.some(({ text }) => / expires early\b/.test(text))
     const notes = [
-      ...(again === null
-        ? [
-            'The failure did not occur again on replay, so something is nondeterministic or not controlled, such as a parallel test that uses the same data.',
-          ]
-        : []),
+      ...firstNotes,
       ...(hasEarlyExpiry
         ? ['A key expires early here, as it does if a call pauses or the key is old. Set maxPause: 0 to rule that out.']
         : []),

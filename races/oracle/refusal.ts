@@ -24,7 +24,7 @@ export function hasStatus(value: unknown, minStatus: number): boolean {
 }
 
 /** Lists the HTTP statuses of a value, its own first. The errors of HTTP clients have one in `response`, and those of Boom in `output`. */
-function listStatuses(value: unknown): number[] {
+export function listStatuses(value: unknown): number[] {
   const { response, output } = Object(value)
   return [value, response, output]
     .map(Object)

@@ -36,6 +36,7 @@ import { type Diagnosis, diagnose } from './diagnosis.ts'
 import { dropPayloads, isEffectName } from './effects.ts'
 import { OracleFindings } from './findings.ts'
 import { formatDifference } from './format-outcome.ts'
+import { describeRefusal } from './lasting-refusals.ts'
 import { LateRetryProbe } from './late-retry.ts'
 import { LateUnlockProbe } from './late-unlock.ts'
 import { elementsOf, errorOf, isTableName, type RaceOutcome } from './outcome.ts'
@@ -205,6 +206,20 @@ export class SerialOracle {
     return idle === undefined || idle.checkFailure !== null || !this.#matches(first, idle.outcome, true)
   }
 
+  /** Performs the first run of a search, whose outcome is not compared. */
+  warmUp(): Promise<RaceExecution> {
+    return this.#runner.warmUp()
+  }
+
+  /** @throws LastingRefusalError if a call that a run has refused no longer succeeds serially either */
+  async recheckRefusals(execution: RaceExecution): Promise<void> {
+    for (const name of this.#listRefused(execution)) await this.#runner.requireSuccess(name)
+  }
+
+  #listRefused(execution: RaceExecution): string[] {
+    return this.#rules.calls.filter((name) => describeRefusal(execution, name) !== undefined)
+  }
+
   /**
    * Runs the serial orders, and adds their outcomes to the accepted ones.
    * @throws Error if the test fails without concurrency, or checks nothing
@@ -222,10 +237,12 @@ export class SerialOracle {
       const recovery = run.calls[names.length]?.outcome
       if (recovery?.isError) throw recovery.value
       const failure = stuck.length > 0 ? `${stuck.join(' and ')} did not finish` : checkFailure?.message
-      if (failure !== undefined)
+      if (failure !== undefined) {
+        await this.recheckRefusals(plain.execution)
         throw new Error(`checkRaces: the test fails without concurrency (${order.join(', then ')}): ${failure}`, {
           cause: checkFailure?.cause,
         })
+      }
       for (const io of [...run.uncontrolled, ...run.unseen]) hidden.add(io)
       haveAllThrown &&= run.calls.slice(0, names.length).every(({ outcome }) => outcome?.isError)
       this.#logs.set(JSON.stringify(order), run.log)
@@ -250,6 +267,9 @@ export class SerialOracle {
   async findProblem(schedule: RaceExecution, ignoresMinor = false): Promise<RaceProblem | null> {
     for await (const execution of this.#followUp(schedule)) {
       const problem = await this.#confirmProblem(execution, ignoresMinor)
+      // No fresh serial run has confirmed these verdicts.
+      if (problem === null ? this.#listRefused(execution).length === this.#rules.calls.length : problem.kind === 'check')
+        await this.recheckRefusals(execution)
       if (problem !== null)
         return { ...problem, ...(await this.#diagnose(execution, problem)), ...(execution !== schedule && { followUp: execution }) }
     }
@@ -277,6 +297,11 @@ export class SerialOracle {
   /** Compares a run with the serial runs so far. Unlike `findProblem`, it does not confirm a difference with fresh ones. */
   findDifference(execution: RaceExecution): Promise<SerialViolation | null> {
     return this.#compareWithOmissions(execution)
+  }
+
+  /** Like `findDifference`, but runs nothing. */
+  peekDifference(execution: RaceExecution): SerialViolation | null {
+    return this.#compare(execution)
   }
 
   /** Yields the runs by which a schedule is judged: itself or its repetition with a last retry, and then those that probe a late unlock. */

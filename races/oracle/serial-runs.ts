@@ -10,6 +10,7 @@ import { CallSleeps } from '../scheduler/call-sleeps.ts'
 import type { SchedulingStrategy, StepChoice } from '../scheduler/types.ts'
 import { dropPayloads } from './effects.ts'
 import type { OracleFindings } from './findings.ts'
+import { SerialSuccesses } from './lasting-refusals.ts'
 
 /** A run in which the calls do not overlap. */
 interface SerialRun {
@@ -43,6 +44,7 @@ export class SerialRunner {
   readonly #counted: ReadonlySet<string>
   /** The sleeps of the calls in each serial run, keyed by its order, answers and repeated call as JSON. */
   readonly #sleeps: Map<string, CallSleeps> = new Map()
+  readonly #successes: SerialSuccesses = new SerialSuccesses()
 
   /**
    * @param findings receives the calls that had to overlap
@@ -55,12 +57,33 @@ export class SerialRunner {
     this.#counted = counted
   }
 
+  /** Runs the calls in their given order. This first run opens connections and loads modules, which later runs do not. */
+  async warmUp(): Promise<RaceExecution> {
+    const positions = this.#calls.map((_, i) => i)
+    const execution = await this.#executor.execute({ choose: (steps) => chooseSerially(steps, positions) }, { isSerial: true })
+    await this.#successes.add(this.#calls, { execution, ttls: [] }, (order) => this.#runOnce(order, [], {}))
+    return execution
+  }
+
+  /** @throws LastingRefusalError if a call no longer succeeds in an order in which it always has */
+  async requireSuccess(call: string): Promise<void> {
+    const order = this.#successes.findOrder(call)
+    if (order !== undefined) await this.run(order, [])
+  }
+
   /**
    * Runs the calls one after another.
    * @param answers whether each key expires that could have expired since the previous call, each job is postponed, or the
    * background polls; no by default
+   * @throws LastingRefusalError
    */
   async run(order: readonly string[], answers: readonly boolean[], settings: ExecutionSettings = {}): Promise<SerialRun> {
+    const run = await this.#runOnce(order, answers, settings)
+    const isPlain = order.length === this.#calls.length && answers.length === 0 && settings.repeated === undefined
+    return isPlain ? this.#successes.add(order, run, (other) => this.#runOnce(other, answers, settings)) : run
+  }
+
+  async #runOnce(order: readonly string[], answers: readonly boolean[], settings: ExecutionSettings): Promise<SerialRun> {
     const ttls: number[] = []
     const positions = this.#calls.map((name) => order.indexOf(name))
     const ask = (ttlMs: number): boolean => answers[ttls.push(ttlMs) - 1] === true
@@ -82,7 +105,7 @@ export class SerialRunner {
     const omitted = this.#calls.filter((name) => !order.includes(name))
     const execution = await this.#executor.execute(strategy, { ...settings, isSerial: true, omitted })
     const { trace, calls, overlappedCalls } = execution.run
-    if (sleeps.endRun(trace)) return this.run(order, answers, settings)
+    if (sleeps.endRun(trace)) return this.#runOnce(order, answers, settings)
     for (const call of sleeps.waitingCalls) this.#findings.addOverlap(calls[call]?.name, 'a job')
     for (const name of overlappedCalls) this.#findings.addOverlap(name, 'another call')
     const results = Object.fromEntries(Object.entries(execution.outcome.results).filter(([name]) => !omitted.includes(name)))

@@ -32,6 +32,8 @@ export interface FieldVariation {
   readonly isNumber: boolean
   /** Whether only long fractions vary, such as those of `Math.random()`. They count as generated, and cause no warning. */
   readonly isFraction: boolean
+  /** Whether the field is an HTTP status, which is always compared. */
+  readonly isStatus: boolean
   /** Whether its values vary in more than single words. */
   readonly isWhole?: boolean
 }
@@ -82,6 +84,7 @@ export class FieldSamples {
       shapes: [...new Set(varying.map(shapeOf))].filter((shape) => !ambiguous.has(shape)),
       isNumber: varyingValues.length === values.length && values.every((value) => typeof value === 'number'),
       isFraction: varyingValues.length > 0 && varyingValues.every(isLongFraction),
+      isStatus: /(^|\.)(status|statusCode|httpStatus)$/.test(name) && values.every((value) => /^[1-5]\d\d$/.test(String(value))),
       isUnique: areUnique(varying),
       hasUniqueValues: areUnique(listVarying(this.#runs)),
       isCounter: sums.length === minRuns && steps.every((step) => step !== 0 && step === steps[0]),
@@ -106,6 +109,7 @@ export class VaryingFields {
     let hasChanged = false
     for (const seen of variations) {
       const known = this.#fields.get(seen.name)
+      if (seen.isStatus) continue
       if (known?.isWhole && !known.isUnique && (!known.isFraction || seen.isFraction)) continue
       hasChanged = true
       const shapes = [...new Set([...(known?.shapes ?? []), ...seen.shapes])]

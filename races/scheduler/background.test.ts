@@ -150,3 +150,17 @@ it('repeats a schedule into which code from before setup has sent an operation',
   const { schedules } = await search(Number.POSITIVE_INFINITY)
   expect(await search(4)).toMatchObject({ schedules, warnings: [], untested: [expect.stringContaining('started before setup')] })
 })
+
+it('ends a schedule although two intervals could keep overtaking their own work', { tags: 'slow' }, async () => {
+  async function sweep(store: Store) {
+    for (let i = 0; i < 5; i++) await takeJob(store)
+  }
+  function setup() {
+    const store = createStore()
+    for (let i = 0; i < 2; i++) setInterval(sweep, 1000, store)
+    return store
+  }
+  const count = controlled(async (store: Store) => void store.count++, 'count')
+  const result = await checkRaces({ setup, calls: { a: count, b: count }, check: (store) => store.count === 2, schedules: 20 })
+  expect(result.samples).toBeGreaterThanOrEqual(20)
+})

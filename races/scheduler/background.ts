@@ -17,6 +17,8 @@ export const backgroundLimits = {
   rounds: 100,
   /** The number of rounds without a new result after which a poller is idle. Such rounds may still do work, for example in memory. */
   quietRounds: 10,
+  /** The number of times that background timers may fire ahead of other steps once the calls have finished. */
+  overtakes: 10,
 } as const
 
 /** The number of quiet rounds that a round counts for if all its results are empty. A single one could be a lookup within a job. */

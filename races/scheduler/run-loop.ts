@@ -1,6 +1,7 @@
 /** Starts the calls of a run, and offers a strategy the steps that can run next, until none is left. */
 import { sortBy, uniqBy } from '../../core/collections.ts'
 import { elapsedMs } from '../../runtime/real-time.ts'
+import { backgroundLimits, isPoll } from './background.ts'
 import type { BackgroundWork } from './background-work.ts'
 import { type IoBarrier, ioTimeoutMs } from './io-barrier.ts'
 import type { CallBody, ManagedRun, PendingStep, RunCall, RunEvent } from './run.ts'
@@ -28,6 +29,8 @@ export class RunLoop {
   /** Whether the loop has found no step to take, and none has been added or taken since. */
   isOutOfSteps = false
   readonly #run: LoopedRun
+  /** The number of background timers that have fired ahead of other steps while no call was unfinished. */
+  #overtakes = 0
 
   constructor(run: LoopedRun) {
     this.#run = run
@@ -98,8 +101,14 @@ export class RunLoop {
       this.isOutOfSteps = false
       if (run.trace.length === maxSteps)
         throw new Error(`the calls are still running after ${maxSteps} steps; check for an endless retry loop`)
-      await run.takeChosenStep(enabled, strategy)
+      await run.takeChosenStep(enabled, strategy, (step) => {
+        if (this.#isLatePoll(step) && enabled.some(({ kind }) => kind !== 'timer')) this.#overtakes++
+      })
     }
+  }
+
+  #isLatePoll(step: PendingStep): boolean {
+    return isPoll(step) && this.#run.calls.every(({ outcome }) => outcome !== undefined)
   }
 
   /** Returns the schedule so far if a serial run could only continue by starting a call while another waits for something unknown. */
@@ -126,6 +135,8 @@ export class RunLoop {
     const { latencyMs, isSerial, areCallsSeparate } = run.settings
     if (isSerial) return this.#listEnabledSerially(ready, timer)
     if (timer === undefined) return ready
+    // Intervals that kept overtaking their own work would never let the run end.
+    if (ready.length > 0 && this.#overtakes >= backgroundLimits.overtakes && this.#isLatePoll(timer)) return ready
     // The steps of separate calls commute, so the order in which they set timers for one moment must not decide which fires first.
     const tied = timers.filter(({ dueMs }) => dueMs === timer.dueMs)
     const earliest = areCallsSeparate ? sortSteps(uniqBy(tied, ({ call }) => call)) : [timer]

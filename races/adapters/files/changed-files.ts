@@ -9,6 +9,8 @@ import type { Run, RunCall } from '../../scheduler/run.ts'
 
 /** The largest file that is compared as text. A longer file is compared by its digest. */
 const maxTextBytes = 65_536
+/** The content that stands for anything but a regular file. */
+const placeholder = Buffer.from('<not a regular file>')
 
 interface TrackedFile {
   /** The content before a call could first change it. */
@@ -20,6 +22,8 @@ interface TrackedFile {
    */
   readonly origin: string
   isAppendOnly: boolean
+  /** Whether a recursive `mkdir` has named it. That succeeds whether or not the directory exists, so it cannot take a lock. */
+  isEnsured?: boolean
 }
 
 export class ChangedFiles {
@@ -62,13 +66,20 @@ export class ChangedFiles {
     getOrMake(this.#files, path, create).isAppendOnly &&= appends
   }
 
+  /** Exempts a tracked directory from the comparison if it is new. Its files are still compared. */
+  markEnsured(path: string): void {
+    const file = this.#files.get(path)
+    if (file !== undefined) file.isEnsured = true
+  }
+
   /** Returns the contents that differ from the initial ones; a deleted file is `null`. */
   snapshot(run: Run): Record<string, unknown> {
     const byName = new Map<string, unknown[]>()
-    for (const [path, { initial, call, origin, isAppendOnly }] of this.#files) {
+    for (const [path, { initial, call, origin, isAppendOnly, isEnsured }] of this.#files) {
       const content = readContent(path)
       if (initial === null && run.fault === undefined)
         this.#isTemporary.set(origin, content === null && this.#isTemporary.get(origin) !== false)
+      if (initial === null && isEnsured && content?.equals(placeholder)) continue
       if (content === null ? initial === null : initial?.equals(content)) continue
       if (initial === null && call.hasCrashed && this.#isTemporary.get(origin)) {
         run.addNote('A crash can leave a temporary file behind, which was not compared.')
@@ -123,7 +134,7 @@ function listContents(directory: string): string[] {
 function readContent(path: string): Buffer | null {
   return runOutside(() => {
     try {
-      return statSync(path).isFile() ? readFileSync(path) : Buffer.from('<not a regular file>')
+      return statSync(path).isFile() ? readFileSync(path) : placeholder
     } catch {
       return null
     }

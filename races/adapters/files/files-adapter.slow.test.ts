@@ -36,6 +36,16 @@ describe('files', () => {
     expect((await raceOf(checkRaces({ ...inDirectory(update), replay }))).replay).toBe(replay)
   })
 
+  it('ignores an empty directory of a recursive mkdir, but not that of a plain one', async () => {
+    const claim = (worker: string, recursive: boolean) => async (file: string) => {
+      if (!(await stat(file).catch(() => false))) return
+      await mkdir(`${file}-${worker}`, { recursive })
+      await rename(file, join(`${file}-${worker}`, 'job')).catch(() => {})
+    }
+    expect(await checkRaces(inDirectory(claim('north', true), claim('south', true)))).toMatchObject(exhaustive)
+    await raceOf(checkRaces(inDirectory(claim('north', false), claim('south', false))))
+  })
+
   it('accepts an update under a lock directory', async () => {
     const locked = async (file: string) => {
       while (await mkdir(`${file}.lock`).catch(() => true)) await sleep(5000)

@@ -110,6 +110,7 @@ export function filesAdapter({ patches }: AdapterEnvironment): AdapterSession {
       }
       // The `open` of a descriptor has said how the file changes, unless that was before the calls.
       if (call !== undefined) for (const one of changed) changes.track(call, one, file !== undefined || (flags & constants.O_APPEND) !== 0)
+      if (call !== undefined && name === 'mkdir' && args[2] === true) changes.markEnsured(path)
       const target = typeof first === 'number' ? first : changed.at(-1)
       const preservesTimes = name === 'cpSyncOverrideFile' && args[3] === true
       const mtime =

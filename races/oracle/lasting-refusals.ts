@@ -1,0 +1,83 @@
+/**
+ * Notices when state that outlasts `setup`, such as a rate limiter's, begins to refuse a call. The remaining runs would test nothing, and
+ * the refused serial runs would count as correct outcomes.
+ */
+import { thrownText, UserError } from '../../core/errors.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
+import { isRefusalValue } from '../../core/refusal.ts'
+import { clip, visible } from '../../core/text/text.ts'
+import type { RaceExecution } from '../executor.ts'
+import { isRejection, listStatuses } from './refusal.ts'
+
+/** Ends a search in which a call no longer succeeds without concurrency. */
+export class LastingRefusalError extends UserError {
+  readonly #refusal: string
+
+  constructor(call: string, order: readonly string[], refusal: string) {
+    super(
+      'bad-option',
+      `checkRaces: ${call} succeeded at first, but is now refused with ${refusal} even without concurrency (${order.join(', then ')}), so the search has stopped testing it; turn off any rate limiter, or make setup reset it and all other state`,
+    )
+    this.#refusal = refusal
+  }
+
+  /** Returns whether a call of another run was refused in the same way, so that the run shows no race. */
+  affects(execution: RaceExecution): boolean {
+    return execution.run.calls.some(({ name }) => describeRefusal(execution, name) === this.#refusal)
+  }
+}
+
+/** Returns a noun phrase for the way in which a call was refused or has failed, or `undefined` if it has succeeded. */
+export function describeRefusal({ run, outcome, conflicts }: RaceExecution, name: string): string | undefined {
+  const { isError = false, value } = run.calls.find((call) => call.name === name)?.outcome ?? {}
+  const status = listStatuses(value).find((code) => code >= 400)
+  if (status !== undefined) return `status ${status}`
+  // A call may discard its response.
+  if (run.log.some(({ call, text, result }) => call === name && result === '429' && /^(response to )?[A-Z]+ \S*\//.test(text))) return 'status 429'
+  // The digits of a message may count down.
+  if (isError) return `the error "${visible(clip(thrownText(value), 120)).replace(/\d{4,}|\d+(?= ?(ms|s|sec|min))/g, '…')}"`
+  if (conflicts.includes(name)) return 'a busy reply'
+  return value === false || isRefusalValue(value) || isRejection(outcome.results[name]) ? 'an unsuccessful result' : undefined
+}
+
+/** The record of which calls succeed in which serial orders. */
+export class SerialSuccesses {
+  /** For each call, the number of runs of each order, as JSON, in which it has succeeded. It is 0 if any of them has refused the call. */
+  readonly #counts: Map<string, Map<string, number>> = new Map()
+
+  /** Returns an order in which a call has always succeeded, if there is one. */
+  findOrder(call: string): string[] | undefined {
+    const [order] = [...(this.#counts.get(call) ?? [])].find(([, count]) => count > 0) ?? []
+    return order === undefined ? undefined : JSON.parse(order)
+  }
+
+  /**
+   * Records a run of a serial order, and returns it, or its repetition if a call was refused by chance.
+   * @param repeat runs an order
+   * @throws LastingRefusalError if a call that has always succeeded in this order is refused three times in a row
+   */
+  async add<Run extends { readonly execution: RaceExecution }>(
+    order: readonly string[],
+    first: Run,
+    repeat: (order: readonly string[]) => Promise<Run>,
+  ): Promise<Run> {
+    const key = JSON.stringify(order)
+    const countsOf = (call: string): Map<string, number> => getOrMake(this.#counts, call, () => new Map())
+    let run = first
+    for (const call of order) {
+      const count = countsOf(call).get(key) ?? 0
+      if (count === 0 || describeRefusal(run.execution, call) === undefined) continue
+      run = await repeat(order)
+      const refusal = describeRefusal(run.execution, call)
+      if (refusal === undefined) continue
+      // A single success after another call may have been chance, as when a window ended between the two.
+      const last = await repeat(count > 1 ? order : [call, ...order.filter((other) => other !== call)])
+      if (describeRefusal(last.execution, call) !== undefined) throw new LastingRefusalError(call, order, refusal)
+    }
+    for (const call of order) {
+      const count = countsOf(call).get(key)
+      countsOf(call).set(key, count === 0 || describeRefusal(run.execution, call) !== undefined ? 0 : (count ?? 0) + 1)
+    }
+    return run
+  }
+}
