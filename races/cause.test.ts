@@ -195,6 +195,73 @@ describe('findCause', () => {
     expect(explain('postgres/', ['ann: select n from t where id = 1', ...lines, 'ann: insert into audit values (1)'])).toBeUndefined()
   })
 
+  describe('in a long schedule', () => {
+    const pad = (call: string): string[] =>
+      Array.from({ length: 12 }, (_, i) => `${call}: insert into audit values ('${call}', ${i}) → 1 row`)
+
+    /** Returns the cause and the brief schedule of a run in which `bob` runs between a read and a write of `ann`. */
+    function report(listSteps: (call: string, isLate: boolean) => string[], differing: string[], failure = '') {
+      const run = (call: string, isLate = false): string[] => [...pad(call), ...listSteps(call, isLate)]
+      const [read = '', write = ''] = listSteps('ann', false)
+      const log = parseLog('postgres/', [
+        ...pad('ann'),
+        read,
+        ...run('bob'),
+        ...pad('bob'),
+        write.replace(/→ .*/, (result) => failure || result),
+      ])
+      const serial = [
+        ['ann', 'bob'],
+        ['bob', 'ann'],
+      ].map((order) => ({
+        order,
+        log: parseLog(
+          'postgres/',
+          order.flatMap((call, i) => run(call, i > 0)),
+        ),
+      }))
+      const { sentence = '', steps = [], related = [] } = findCause(log, serial, differing) ?? {}
+      return [sentence, ...formatBriefSchedule(log, [...steps, ...related], differing)].join('\n')
+    }
+
+    it('keeps both writes that collide, although the cause is a read of another table', () => {
+      const listSteps = (call: string, isLate: boolean): string[] => [
+        `${call}: select count(*) from links → ${Number(isLate)}`,
+        ...(isLate ? [] : [`${call}: insert into tags values ('x') → 1 row`]),
+        `${call}: insert into links values ('${call}') → 1 row`,
+      ]
+      expect(report(listSteps, ['audit', 'links'], '→ error: duplicate key')).toMatch(
+        /^ann read links.*bob +insert into tags.*ann +insert into tags.*duplicate key/s,
+      )
+    })
+
+    it('names two writes that collide without any read', () => {
+      const listSteps = (call: string): string[] => [`${call}: select 1 → 1`, `${call}: insert into tags values ('x') → 1 row`]
+      expect(report(listSteps, [], '→ error: duplicate key')).toMatch(
+        /^bob changed tags at step 27, and the write of ann at step 40 then failed/,
+      )
+    })
+
+    it.each([
+      ['a view', 'select * from open_seats', (isLate: boolean) => (isLate ? 'select 1' : 'insert into seats values (1)'), ['seats']],
+      ['stored functions', 'select balance()', (isLate: boolean) => `select set_balance(${isLate ? 2 : 1})`, ['observed']],
+    ])('names a stale read through %s', (_, read, formatWrite, differing) => {
+      const listSteps = (call: string, isLate: boolean) => [
+        `${call}: ${read} → ${Number(isLate)}`,
+        `${call}: ${formatWrite(isLate)} → 1 row`,
+      ]
+      expect(report(listSteps, differing)).toMatch(
+        /^the result of ann at step 13 lacks the change that bob made at step 27\n.* 13 +ann.* 27 +bob/s,
+      )
+    })
+
+    it('names the interruption if no step shows the data', () => {
+      expect(report((call) => [`${call}: select 1 → 1`, `${call}: select 2 → 2`], ['observed'])).toMatch(
+        /^bob ran between steps 13 and 40 of ann/,
+      )
+    })
+  })
+
   it('returns steps that stay in a shortened schedule, however many others fail', () => {
     const errors = Array.from({ length: 30 }, (_, i) => `ann: INCR other:${i} → error: wrong type`)
     const log = parseLog('redis/', [...errors, 'ann: GET n', 'bob: SET n 1', 'ann: SET n 2'])

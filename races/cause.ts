@@ -4,11 +4,12 @@
  * Many steps of two calls use the same table without affecting each other. The serial runs tell them apart: a read depends on another call
  * if its result changes when the two calls swap places. If the serial runs lack the read, the steps must name the same row instead.
  */
-import { sortBy } from '../core/collections.ts'
+import { memoize, sortBy, uniqBy } from '../core/collections.ts'
 import { getOrMake } from '../core/get-or-make.ts'
 import { clip, visible } from '../core/text/text.ts'
-import { listSteps } from './format-schedule.ts'
+import { isShortened, listSteps } from './format-schedule.ts'
 import type { SerialOutcome } from './oracle/serial-oracle.ts'
+import { conflicts, type Footprint } from './scheduler/footprint.ts'
 import type { RaceLogEntry } from './scheduler/types.ts'
 import { parseAccess, type StepAccess, splitFunctionName } from './step-access.ts'
 
@@ -17,6 +18,8 @@ export interface RaceCause {
   readonly sentence: string
   /** The steps that the sentence names. */
   readonly steps: readonly RaceLogEntry[]
+  /** The steps of other conflicts, which a report shows too in case the sentence has named the wrong one. */
+  readonly related: readonly RaceLogEntry[]
 }
 
 type SerialLog = Pick<SerialOutcome, 'order' | 'log'>
@@ -63,6 +66,8 @@ interface Conflict {
 }
 
 const maxSubjectWidth: number = 60
+/** The number of tables, keys or files whose conflicts a report shows. */
+const maxRelatedConflicts: number = 4
 /** The results with which each kind of write reports that it has changed nothing. */
 const unchangedResults: Readonly<Record<StepAccess['kind'], RegExp>> = {
   table: /^error: |^(0( rows)?|\d+ matched, 0 modified|no match|\[\]|null)$/,
@@ -98,15 +103,24 @@ export function findCause(
       committedAt: kind && writes.length > 0 ? findCommit(entries, i, kind) : undefined,
     }
   })
+  const ranked = rankConflicts(steps, serial, differing, differingCalls)
+  const indirect = explainIndirectRead(steps, serial, differing, differingCalls)
+  const collision = explainCollision(steps, serial)
   const found =
     explainDeadlock(steps) ??
     explainFault(steps) ??
     explainExpiry(steps) ??
-    explainConflict(steps, serial, differing, differingCalls) ??
-    explainLateReply(steps)
+    (ranked[0] && explainConflict(ranked[0])) ??
+    collision ??
+    indirect ??
+    explainLateReply(steps) ??
+    (isShortened(log) ? explainInterruption(steps) : undefined)
   if (found === undefined) return undefined
   const [sentence, ...numbers] = found
-  return { sentence: visible(sentence), steps: entries.filter((_, i) => numbers.includes(i + 1)) }
+  const others = uniqBy(ranked, ({ subject }) => subject).slice(0, maxRelatedConflicts)
+  const related = [...others.flatMap(({ step, write }) => [step.at, write.at]), ...(collision ?? []), ...(indirect ?? [])]
+  const select = (wanted: readonly unknown[]): RaceLogEntry[] => entries.filter((_, i) => wanted.includes(i + 1))
+  return { sentence: visible(sentence), steps: select(numbers), related: select(related) }
 }
 
 /** Returns the step that a database has aborted to end a deadlock. */
@@ -187,7 +201,7 @@ function explainExpiry(steps: readonly Step[]): StatedCause | undefined {
 
 /** Explains a race by a late reply, if that is the only point at which a call resumes after another has run. */
 function explainLateReply(steps: readonly Step[]): StatedCause | undefined {
-  const [reply, ...others] = steps.filter(({ call }, i) => steps[i - 1]?.call !== call && steps.findIndex((one) => one.call === call) < i)
+  const [reply, ...others] = listResumptions(steps)
   const request = steps.find(({ entry }) => entry === reply?.replyTo)
   if (reply === undefined || request === undefined || others.length > 0) return undefined
   return [
@@ -197,12 +211,84 @@ function explainLateReply(steps: readonly Step[]): StatedCause | undefined {
   ]
 }
 
-function explainConflict(
+/** Says where a call was first interrupted. That locates a race whose data no step shows, such as one in memory. */
+function explainInterruption(steps: readonly Step[]): StatedCause | undefined {
+  const [next] = listResumptions(steps)
+  const last = next && steps.findLast(({ call, at }) => call === next.call && at < next.at)
+  if (next === undefined || last === undefined) return undefined
+  const others = new Set(steps.slice(last.at, next.at - 1).map(({ call }) => call))
+  return [`${[...others].join(' and ')} ran between steps ${last.at} and ${next.at} of ${next.call}`, last.at, next.at]
+}
+
+/** Lists the steps with which a call resumes after another has run. */
+function listResumptions(steps: readonly Step[]): Step[] {
+  return steps.filter(({ call }, i) => steps[i - 1]?.call !== call && steps.findIndex((one) => one.call === call) < i)
+}
+
+/** Explains a race by a write that a server rejects only in this schedule, as for a duplicate key, after a write of another call. */
+function explainCollision(steps: readonly Step[], serial: readonly SerialLog[]): StatedCause | undefined {
+  const isError = (entry: RaceLogEntry | undefined): boolean => /^\w*error: /i.test(entry?.result ?? '')
+  for (const step of steps) {
+    const end = step.isBlocked ? listLaterSteps(steps, step.call, step.at).find(({ text }) => text === 'stops waiting') : step
+    if (end === undefined || !isError(end) || step.writes.length === 0) continue
+    if (serial.some(({ log }) => isError(findCounterpart(steps, step, log)))) continue
+    const earlier = steps.filter(({ committedAt = end.at }) => committedAt < end.at)
+    const rival = selectRivalWrites(end === step ? step : { ...step, at: end.at }, earlier).at(-1)
+    if (rival === undefined) continue
+    const { write, subject } = rival
+    return [`${describeStep(write, subject)}, and the write of ${step.call} at step ${step.at} then failed`, write.at, step.at, end.at]
+  }
+  return undefined
+}
+
+/**
+ * Explains a race by a read that misses a write although the two name different data, as with a view, a stored function or a script. The
+ * serial runs identify the read, and the write is one that differs between them or changes the differing data.
+ */
+function explainIndirectRead(
   steps: readonly Step[],
   serial: readonly SerialLog[],
   differing: readonly string[],
   differingCalls: readonly string[],
 ): StatedCause | undefined {
+  const operations = steps.filter(({ footprint, kind }) => footprint !== undefined && kind !== 'function')
+  const rankWrite = memoize((write: Step): number => {
+    const texts = new Set(serial.map(({ log }) => maskTimes(findCounterpart(steps, write, log)?.text ?? '')))
+    return 2 * Number(write.writes.some((name) => differing.includes(name.toLowerCase()))) + Number(texts.size > 1)
+  })
+  const pairs = operations.flatMap((read) =>
+    [...new Set(steps.slice(read.at).map(({ call }) => call))].flatMap((rival) => {
+      if (rival === read.call || read.isBlocked || !findDependency(steps, read, rival, serial)?.missesChange) return []
+      if (!differingCalls.includes(read.call) && !mayAffectLaterSteps(steps, read, rival, serial)) return []
+      const writes = operations.filter(({ call, footprint }) => call === rival && footprint?.writes.length)
+      if (writes.some((write) => findSubject(read, write))) return []
+      const commit = (write: Step): number =>
+        (write.kind &&
+          findCommit(
+            steps.map(({ entry }) => entry),
+            write.at - 1,
+            write.kind,
+          )) ??
+        write.at
+      return writes
+        .filter((write) => conflicts(read.footprint as Footprint, write.footprint as Footprint) && rankWrite(write) > 0)
+        .filter((write) => commit(write) > read.at && listLaterSteps(steps, read.call, write.at).length > 0)
+        .map((write) => ({ read, write }))
+    }),
+  )
+  const [best] = sortBy(pairs, [({ write }) => -rankWrite(write), ({ write }) => write.at])
+  if (best === undefined) return undefined
+  const { read, write } = best
+  return [`the result of ${read.call} at step ${read.at} lacks the change that ${write.call} made at step ${write.at}`, read.at, write.at]
+}
+
+/** Lists the conflicts that can explain the difference, the most telling first. */
+function rankConflicts(
+  steps: readonly Step[],
+  serial: readonly SerialLog[],
+  differing: readonly string[],
+  differingCalls: readonly string[],
+): Conflict[] {
   // A read of other data can explain the difference only through what its call does next.
   const isRelevant = ({ shape, step, write, subject }: Conflict): boolean =>
     shape === 'interleavedWrites' ||
@@ -219,12 +305,10 @@ function explainConflict(
     ({ step }) => -steps.slice(0, step.at).filter(({ call }) => call === step.call).length,
     ({ step, write }) => -measureAffinity(step, write),
   ]
-  const [best] = criteria.reduceRight(
-    (conflicts, criterion) => sortBy(conflicts, criterion),
-    listConflicts(steps, serial, differing).filter(isRelevant),
-  )
-  if (best === undefined) return undefined
-  const { shape, step, write, subject } = best
+  return criteria.reduceRight((sorted, criterion) => sortBy(sorted, criterion), listConflicts(steps, serial, differing).filter(isRelevant))
+}
+
+function explainConflict({ shape, step, write, subject }: Conflict): StatedCause {
   const isCall = step.kind === 'function'
   const first = describeStep(step, subject, shape !== 'interleavedWrites')
   const second = isCall ? describeStep(write) : `${write.call} changed it at step ${write.at}`

@@ -250,7 +250,12 @@ class RaceSearch {
   async #explain(found: FoundFailure): Promise<RaceReport> {
     const { replay } = found.execution
     const again = await this.#attempt(new ReplayStrategy(replay), { startsTogether: replay.startsWith('+'), locates: true })
-    const notes = again === null ? ['The failure did not occur again on replay, so something is nondeterministic or not controlled, such as a parallel test that uses the same data.'] : []
+    const notes =
+      again === null
+        ? [
+            'The failure did not occur again on replay, so something is nondeterministic or not controlled, such as a parallel test that uses the same data.',
+          ]
+        : []
     return { ...this.#report(again ?? found, found.schedules, notes), replay }
   }
 

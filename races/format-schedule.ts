@@ -15,14 +15,19 @@ export function formatSchedule(log: readonly RaceLogEntry[]): string[] {
   return steps.map((entry) => formatStep(entry, steps, maxWidths.whole))
 }
 
+/** Returns whether a schedule is too long for a report to show it whole. */
+export function isShortened(log: readonly RaceLogEntry[]): boolean {
+  const whole = formatSchedule(log)
+  return whole.length > maxBrief.lines || whole.join().length > maxBrief.characters
+}
+
 /**
  * Like `formatSchedule`, but reduces a long schedule to the cause and its context.
  * @param cause the steps that must be shown
  * @param differing the lowercase names of the tables, keys and files that differ from the serial orders
  */
 export function formatBriefSchedule(log: readonly RaceLogEntry[], cause: readonly RaceLogEntry[], differing: readonly string[]): string[] {
-  const whole = formatSchedule(log)
-  if (whole.length <= maxBrief.lines && whole.join().length <= maxBrief.characters) return whole
+  if (!isShortened(log)) return formatSchedule(log)
   const steps = listSteps(log)
   const shown = selectSteps(steps, cause, differing)
   const lines = steps.flatMap((entry) =>

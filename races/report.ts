@@ -171,7 +171,7 @@ function formatReport(report: RaceReport, { cause, headline, outcomes, differenc
     cause === undefined ? `Race: ${headline}` : `Race: ${cause.sentence}\n  ${headline}`,
     ...(isLong ? difference.flatMap(formatBriefOutcome) : outcomes).map((line) => `  ${line}`),
     '',
-    ...formatBriefSchedule(report.log, cause?.steps ?? [], differing),
+    ...formatBriefSchedule(report.log, [...(cause?.steps ?? []), ...(cause?.related ?? [])], differing),
     '',
     `replay: '${report.replay}'`,
     ...notes.map((note) => `note: ${clip(note, maxBrief.width)}`),

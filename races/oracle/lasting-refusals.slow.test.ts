@@ -74,7 +74,10 @@ it('notices the status 429 although the calls discard their responses', async ()
 it('passes a call that is refused once by chance', async () => {
   let requests = 0
   const call = (post: Post) => (++requests === 5 ? { status: 429 } : like(post, true))
-  expect(await checkRaces({ setup, calls: { ann: call, bob: call } , observe: ({ likes }) => likes })).toMatchObject({ exhausted: true, warnings: [] })
+  expect(await checkRaces({ setup, calls: { ann: call, bob: call }, observe: ({ likes }) => likes })).toMatchObject({
+    exhausted: true,
+    warnings: [],
+  })
 })
 
 it('rejects a status that varies between serial runs', async () => {

@@ -33,7 +33,8 @@ export function describeRefusal({ run, outcome, conflicts }: RaceExecution, name
   const status = listStatuses(value).find((code) => code >= 400)
   if (status !== undefined) return `status ${status}`
   // A call may discard its response.
-  if (run.log.some(({ call, text, result }) => call === name && result === '429' && /^(response to )?[A-Z]+ \S*\//.test(text))) return 'status 429'
+  if (run.log.some(({ call, text, result }) => call === name && result === '429' && /^(response to )?[A-Z]+ \S*\//.test(text)))
+    return 'status 429'
   // The digits of a message may count down.
   if (isError) return `the error "${visible(clip(thrownText(value), 120)).replace(/\d{4,}|\d+(?= ?(ms|s|sec|min))/g, '…')}"`
   if (conflicts.includes(name)) return 'a busy reply'

@@ -44,15 +44,15 @@ function drawRace({ cause, headline, difference, differing, outcomes, scenario, 
     outcomes,
     calls: scenario?.calls ?? [],
     explanation: [...details, ...(scenario?.explanation ?? [])].filter((line) => line !== '').map(visible),
-    prefix: drawSteps(scenario?.prefix ?? [], [], []),
-    steps: drawSteps(log, cause?.steps ?? [], differing),
+    prefix: drawSteps(scenario?.prefix ?? [], undefined, []),
+    steps: drawSteps(log, cause, differing),
     replay: `replay: '${replay}'`,
   }
 }
 
-function drawSteps(log: readonly RaceLogEntry[], cause: readonly RaceLogEntry[], differing: readonly string[]): DrawnRaceStep[] {
+function drawSteps(log: readonly RaceLogEntry[], cause: RaceTimeline['cause'], differing: readonly string[]): DrawnRaceStep[] {
   const steps = listSteps(log)
-  const shown = cause.length > 0 && steps.length > maxOpenSteps ? selectSteps(steps, cause, differing) : new Set(steps)
+  const shown = cause && steps.length > maxOpenSteps ? selectSteps(steps, [...cause.steps, ...cause.related], differing) : new Set(steps)
   return steps.map((entry, index) => ({
     call: visible(entry.call),
     text: visible(entry.text),
@@ -60,6 +60,6 @@ function drawSteps(log: readonly RaceLogEntry[], cause: readonly RaceLogEntry[],
     remark: listRemarks(steps, index).join(' '),
     result: visible(entry.result ?? ''),
     location: visible(entry.location ?? ''),
-    role: cause.includes(entry) ? 'cause' : shown.has(entry) ? 'context' : 'other',
+    role: cause?.steps.includes(entry) ? 'cause' : shown.has(entry) ? 'context' : 'other',
   }))
 }
