@@ -200,6 +200,7 @@ const gitUser = createProject('consumer', { type: 'module' }, [])
 const peerRanges = Object.entries(manifest.peerDependencies)
 const peerProjects = [
   { age: 'oldest', node: process.execPath, packages: peerRanges.map(([name, range]) => `${name}@${findLowerBound(range)}`) },
+  { age: 'intermediate', node: process.execPath, packages: ['vitest@3.0.0', 'fast-check@4'] },
   { age: 'newest', node: locateNode('node-latest'), packages: peerRanges.map(([name, range]) => `${name}@${range}`) },
 ].map((peers) => ({ ...peers, folder: createProject('peers', { type: 'module' }, ['my-model.ts', cache, 'examples/model-based-testing']) }))
 
@@ -356,7 +357,8 @@ await recipeDatabase.stop()
 for (const { age, node, folder } of peerProjects) {
   step(`the types, matchers, properties and fuzzer work with the ${age} peers`, () => {
     const path = formatPathVariable(node)
-    tsc(['--noEmit', '--strict', '--module', 'nodenext', '--target', 'esnext', '--types', 'node', 'peers.test.ts'], folder)
+    const typed = age === 'oldest' ? ['peers.test.ts'] : ['peers.test.ts', 'levels.test.ts']
+    tsc(['--noEmit', '--strict', '--module', 'nodenext', '--target', 'esnext', '--types', 'node', ...typed], folder)
     run('env', [path, 'node_modules/.bin/vitest', 'run', '--testTimeout=250000'], 0, folder)
   })
 

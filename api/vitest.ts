@@ -129,7 +129,7 @@ declare module 'vitest' {
      * @example
      * expect(record).toSatisfy('causal', register)
      */
-    toSatisfy: AsymmetricMatchersContaining['toSatisfy'] & ToSatisfyLevel
+    toSatisfy: ToSatisfy
   }
 }
 
@@ -138,6 +138,11 @@ type ModelAssertion<Names extends ModelNames> = ReturnType<typeof expect<Model<N
 
 /** The `this` of a matcher. vitest 3 does not export this type. */
 type MatcherState = ReturnType<typeof expect.getState>
+
+/** Vitest 2 declares `toSatisfy` on `Assertion` itself, so an augmentation can only repeat its type. */
+type ToSatisfy = AsymmetricMatchersContaining extends { toSatisfy: infer Own }
+  ? Own & ToSatisfyLevel
+  : <E>(matcher: (value: E) => boolean, message?: string) => void
 
 type ToSatisfyLevel = <S extends Value>(level: ConsistencyLevel, spec: Spec<S>, options?: ConsistencyOptions) => void
 

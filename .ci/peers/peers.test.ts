@@ -22,7 +22,6 @@ test('the matchers for histories pass and fail', async () => {
   const client = record.client()
   await client.call('write', 1, () => null)
   await client.call('read', null, () => 1)
-  expect(record).toSatisfy('sequential', register)
   await client.call('read', null, () => null)
   expect(record).not.toBeLinearizable(register)
   expect(() => expect(record).toBeLinearizable(register)).toThrow('linearizable')
