@@ -23,11 +23,11 @@ export interface ReplicaSubject {
 }
 
 const clusterRuns = { bug: 5000, fix: 300 } as const
-const modelStates = { bug: 1_000_000, fix: 10_000 } as const
+const modelStates = { bug: 3_000_000, fix: 10_000 } as const
 
 /** The models of subjects/protocols whose fixes are proved. That of `scylla-lwt-read` is too large wherever it has its bug. */
 export const provedProtocols: readonly ProvedScope[] = [
-  { name: 'ccf-nack-match', constants: { writes: 2, appends: 3 }, states: 1 },
+  { name: 'ccf-nack-match', constants: { writes: 2, appends: 3 }, states: 372_760 },
   { name: 'cockroach-epoch-lease', constants: { ticks: 2, heartbeats: 1, attempts: 2 }, states: 13_619 },
   { name: 'elastic-local-checkpoint', constants: {}, states: 160_047 },
   { name: 'tikv-rollback-collapse', constants: {}, states: 10_952_960 },
