@@ -259,6 +259,7 @@ export class UserWorkload implements ClusterWorkload {
   }
 
   #send(node: Incarnation, to: number, message: unknown): void {
+    this.#test.sandbox.refuseUnguardedCallback()
     const { nodes } = this.simulator.plan
     if (!Number.isInteger(to) || to < 0 || to >= nodes) {
       failNode(node, new RangeError(`send: the receiver must be a node ID from 0 to ${nodes - 1}, not ${formatValue(to)}`))

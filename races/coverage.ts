@@ -5,7 +5,7 @@ import { enforceFailOnWarning, printCaveats, summarize } from '../core/caveats.t
 import { badOption } from '../core/errors.ts'
 import { plural } from '../core/text/quantities.ts'
 import { clip } from '../core/text/text.ts'
-import { probeHost } from '../runtime/host.ts'
+import { describeHostLimit, probeHost } from '../runtime/host.ts'
 import { SharedConnections } from './adapters/shared-connections.ts'
 import type { AnyRaceOptions, RaceSearchResult } from './options.ts'
 import { isJsonObject } from './oracle/outcome.ts'
@@ -46,6 +46,8 @@ export class RunCaveats {
     // A single schedule cannot show that a pool has no other connection.
     if (replay === undefined && !separate) this.#connections.add(run)
     for (const note of run.notes) this.notes.add(note)
+    if (check === undefined && observe === undefined && !probeHost().updatesImports)
+      this.untested.add(`Changes to files may have gone unnoticed, because ${describeHostLimit('functions that are imported by name')}.`)
     for (const sentence of run.untested) this.untested.add(sentence)
     if (run.callClock.hasOutrunDatabase)
       this.untested.add(

@@ -24,7 +24,7 @@ import {
   udpSocket,
   zlibCall,
 } from './resource-types.ts'
-import { isForwardingTimer } from './timers.ts'
+import { adoptSleep, isForwardingTimer, isResolver, type RealSleep } from './timers.ts'
 import { type UnreportedIoObserver, watchUnreportedIo } from './unreported-io.ts'
 
 /** Node's object for a timeout, an interval or an immediate. No public member tells its state or delay. */
@@ -110,6 +110,7 @@ const ioPatches = new SharedPatches<ObserverFinder>((patches) => {
   watchWebCrypto(patches)
   watchDatagrams(patches)
   watchCompression(patches, (stream) => {
+    if (!hasAsyncHooks) findObserver()?.onUnreported?.({ what: 'zlib calls', kind: 'request' }, () => false)
     findObserver()?.onRequest({ what: zlibCall, resource: stream, isPending: () => isCompressing(stream) })
   })
 })
@@ -129,6 +130,7 @@ function noticeResource(_id: number, type: string, _triggerId: number, resource:
   if (type === 'PROMISE' || type === 'TickObject') return
   // Of the resources that other runtimes report, only timeouts behave like Node's.
   if (type !== 'Timeout' && !probeHost().hasAsyncHooks) return
+  if (type === 'Timeout' && !probeHost().updatesImports && adoptSleep(resource as RealSleep, noticeResource)) return
   if (type === 'ZLIB') noticeCompression(resource)
   const kind = classifyResource(type, resource)
   const observer = kind.behaviour === 'inert' ? undefined : findObserver()
@@ -166,7 +168,7 @@ function noticeTimer(observer: RealIoObserver, type: string, timer: TimerResourc
     findCreator: findTimerCreator,
     cancel: () => (type === 'Immediate' ? realTimers.clearImmediate(timer as never) : timer.close()),
     onImmediate: timer._onImmediate,
-    isYield: () => timer._onImmediate?.name === '' && String(timer._onImmediate).includes('[native code]'),
+    isYield: () => isResolver(timer._onImmediate),
     gateImmediate: (gate) => {
       if (timer._onImmediate !== undefined) timer._onImmediate = gateCallback(timer._onImmediate, gate)
     },

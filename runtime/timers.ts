@@ -154,6 +154,37 @@ export function installImmediates(patches: Patches, findStarter: () => TimerStar
   }
 }
 
+/** The real timer behind `setTimeout` of `node:timers/promises`. */
+export interface RealSleep {
+  readonly _idleTimeout: number
+  readonly _onTimeout: (value: unknown) => void
+  readonly _timerArgs?: readonly unknown[]
+  hasRef(): boolean
+  close(): void
+}
+
+/**
+ * Replaces a new real timer with a virtual one if it is a sleep of the code under test, and returns whether it has. On Deno, no patch
+ * reaches the code that imports that function by name.
+ * @param hook the async hook that has been told of the timer
+ */
+export function adoptSleep(sleep: RealSleep, hook: AnyFunction): boolean {
+  const { _idleTimeout: delayMs, _onTimeout: resolve, _timerArgs: values } = sleep
+  if (isForwarding || values?.length !== 1 || !isResolver(resolve)) return false
+  const timer = timerPatches.ask((finder) => finder(hook))?.({ callback: () => resolve(values[0]), delayMs })
+  if (timer === undefined) return false
+  if (!sleep.hasRef()) timer.unref()
+  sleep.close()
+  // An aborted sleep rejects only if its timer is not destroyed, and then destroys it.
+  Object.defineProperty(sleep, '_destroyed', { get: () => false, set: () => timer.close() })
+  return true
+}
+
+/** Returns whether a callback only resolves a promise. */
+export function isResolver(callback: AnyFunction | undefined): boolean {
+  return callback?.name === '' && String(callback).includes('[native code]')
+}
+
 let isForwarding = false
 
 /** Returns whether a patched function is starting a real timer, which is therefore real on purpose. */

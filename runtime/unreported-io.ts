@@ -34,7 +34,11 @@ export interface UnreportedIoObserver {
 
 type IoFunctions = readonly [owners: readonly (object | undefined)[], names: RegExp, what: string, kind: UnreportedIo['kind']]
 
-const { Bun: bun, Deno: deno, fetch: nativeFetch } = globalThis as { Bun?: { sleep: AnyFunction }; Deno?: object; fetch: unknown }
+const {
+  Bun: bun,
+  Deno: deno,
+  fetch: nativeFetch,
+} = globalThis as { Bun?: { sleep: AnyFunction; password: object }; Deno?: object; fetch: unknown }
 const files = 'file system calls'
 const fileChanges = 'appendFile|copyFile|cp|link|mkdir|open|remove|rename|rm|rmdir|symlink|truncate|unlink|write(Text)?File'
 const fileRequests = new RegExp(`^(${fileChanges}|access|l?stat|read(dir|link|(Text)?File)?|realpath|write)$`)
@@ -48,6 +52,7 @@ function listIoFunctions(): IoFunctions[] {
     [[fs, deno], new RegExp(`^(${fileChanges})Sync$`), files, 'synchronous'],
     [[fs, bun], /^(file|watch|create(Read|Write)Stream)$/, files, 'stream'],
     [[crypto], /^(argon2|generateKey(Pair)?|hkdf|pbkdf2|scrypt)$/, 'asynchronous crypto calls', 'request'],
+    [[bun?.password], /^(hash|verify)$/, 'asynchronous crypto calls', 'request'],
     [[dns, dns.promises], /^(lookup|resolve\w*)$/, 'DNS lookups', 'socket'],
     [[...socketPrototypes, bun, deno], /^(bind|connect|listen|serve|udpSocket)$/, 'sockets', 'socket'],
     [[childProcess, bun], /^(exec|execFile|fork|spawn)$/, 'child processes', 'stream'],

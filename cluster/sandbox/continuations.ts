@@ -10,8 +10,7 @@
 
 import { AsyncLocalStorage, createHook, executionAsyncResource } from 'node:async_hooks'
 import { types } from 'node:util'
-import { probeHost, watchMicrotasks } from '../../runtime/host.ts'
-import type { Patches } from '../../runtime/patches.ts'
+import { probeHost } from '../../runtime/host.ts'
 import { ClusterSimulator, Incarnation } from '../engine/simulator.ts'
 import { currentNode, getEnteredNode, setCurrentNode } from './context.ts'
 
@@ -60,9 +59,9 @@ export function runAsCreator(node: Incarnation, body: () => void): void {
   else creators.run(node, body)
 }
 
-/** Calls `onStray` before each microtask of a node that runs outside any event. It is for a runtime without async hooks. */
-export function watchStrayMicrotasks(patches: Patches, onStray: () => void): void {
-  patches.onRestore(watchMicrotasks(() => getEnteredNode() === undefined && creators.getStore() !== undefined && onStray()))
+/** Returns whether the code of a node is running outside any event, which is possible only on a runtime without async hooks. */
+export function isUnguardedCallback(): boolean {
+  return getEnteredNode() === undefined && creators.getStore() !== undefined
 }
 
 /** Returns whether the running code is a stray callback. It may belong to an earlier check. */

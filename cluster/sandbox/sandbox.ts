@@ -5,7 +5,7 @@ import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { UserError } from '../../core/errors.ts'
 import { installClocks } from '../../runtime/clocks.ts'
-import { createHostRefusal, probeHost } from '../../runtime/host.ts'
+import { createHostRefusal, probeHost, watchMicrotasks } from '../../runtime/host.ts'
 import { Patches } from '../../runtime/patches.ts'
 import { installRandomness } from '../../runtime/randomness.ts'
 import { type RealIoObserver, type RealTimer, watchRealIo } from '../../runtime/real-io.ts'
@@ -14,7 +14,7 @@ import { interceptUncaught } from '../../runtime/uncaught.ts'
 import type { ClusterSimulator, Incarnation } from '../engine/simulator.ts'
 import { simulateChannels } from './channels.ts'
 import { currentNode, findCurrentClock, getEnteredNode, runAsNode, setCurrentNode, simulateMethods } from './context.ts'
-import { findCreator, followCallbacks, isStrayCallback, runAsCreator, suspendUntilCallback, watchStrayMicrotasks } from './continuations.ts'
+import { findCreator, followCallbacks, isStrayCallback, isUnguardedCallback, runAsCreator, suspendUntilCallback } from './continuations.ts'
 import { simulateFetch } from './fetch.ts'
 import { simulateIdleProcess } from './idle-process.ts'
 import { simulateNetwork } from './network.ts'
@@ -114,7 +114,7 @@ export class Sandbox {
     const { hasAsyncHooks } = probeHost()
     simulateChannels(patches, () => hasAsyncHooks || this.#refuseOnHost('message channels'))
     if (hasAsyncHooks) simulateNetwork(patches, this.unbound)
-    else watchStrayMicrotasks(patches, () => this.#recordEscape(createHostRefusal('a node that waits for something outside the cluster')))
+    else patches.onRestore(watchMicrotasks(() => this.refuseUnguardedCallback()))
     this.#selectDispatcher = hasAsyncHooks ? simulateFetch(patches) : () => {}
     refuseUnsupported(patches, this.warnings, (error) => this.#recordEscape(error))
     this.#watchResources(patches)
@@ -157,6 +157,11 @@ export class Sandbox {
       nextTick(poll)
       suspendUntilCallback()
     })
+  }
+
+  /** Rejects the check if the running code is a stray callback that no hook has guarded. */
+  refuseUnguardedCallback(): void {
+    if (isUnguardedCallback()) this.#escape ??= createHostRefusal('a node that waits for something outside the cluster')
   }
 
   #runDeferred(): void {

@@ -78,6 +78,7 @@ export class IoBarrier implements RunIo {
     if (this.#onUnknownEvent === undefined) return this.#awaitEffects(run)
     afterTick(() => {
       this.#isQuiet = true
+      this.#hasKnownIo ||= this.isHeld
     })
     return this.#awaitEffects(run).finally(() => {
       this.#isQuiet = this.#hasKnownIo = false

@@ -39,10 +39,9 @@ export function noticeMicrotask(): void {
 }
 
 /** Calls `callback` once no microtask and no callback of `process.nextTick` is left, before the event loop has a turn. */
-export function afterTick(callback: () => void): void {
-  // The tick is over if a whole round of both queues has added no callback.
-  const expected = nextTicks
-  const poll = (): void => (nextTicks > expected ? afterTick(callback) : callback())
+export function afterTick(callback: () => void, expected = -1): void {
+  // The tick is over if a whole round of both queues has added no callback. The first round runs those that were already queued.
+  const poll = (): void => (nextTicks > expected ? afterTick(callback, nextTicks) : callback())
   void Promise.resolve().then(() => {
     const others = nextTicks
     process.nextTick(poll)

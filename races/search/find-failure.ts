@@ -64,6 +64,7 @@ export async function findFailure<Failure>(search: FailureSearch<Failure>): Prom
     smallSchedules: maxRuns * sampleShare,
     maxSamples: Math.ceil(maxRuns * sampleShare),
     isBounded: false,
+    skipsGuesses: true,
     usesServers,
     areCallsSeparate: false,
     ...(seed !== undefined && { createSample: (index: number) => createDenseStrategy(seed * maxRuns + index) }),

@@ -28,6 +28,8 @@ export interface SearchPlan extends SamplePlan {
   readonly smallSchedules?: number
   /** Whether the search may leave out schedules with several preemptions before its budget is spent. */
   readonly isBounded: boolean
+  /** Whether to leave out `Sampler.runGuesses`. A check of many small programs gains more from further programs. */
+  readonly skipsGuesses?: boolean
 }
 
 /** The result of one part of a search. */
@@ -75,8 +77,7 @@ export async function runSearchParts(plan: SearchPlan): Promise<SearchParts> {
   if (!parts.all?.isExhausted) await runLikely()
   if (parts.diverged > 0) await sampler.runAfterDivergence()
   await sampler.runSameTickStarts(plan.maxSchedules)
-  // A check of many similar programs gains more from further programs.
-  if (plan.createSample === undefined) await sampler.runGuesses(plan.maxSchedules)
+  if (!plan.skipsGuesses) await sampler.runGuesses(plan.maxSchedules)
   if (parts.all?.isExhausted && sampler.hasUntriedGuesses)
     return { ...parts, all: { ...parts.all, isExhausted: false }, hasUntriedGuesses: true }
   return { ...parts, hasUntriedWakeUps: sampler.hasUntriedWakeUps }

@@ -3,6 +3,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type { EventEmitter } from 'node:events'
 import { Agent, ClientRequest, type IncomingMessage } from 'node:http'
 import { Socket } from 'node:net'
+import { probeHost } from '../../../runtime/host.ts'
 import type { Patches } from '../../../runtime/patches.ts'
 import { type CallContext, currentContext, runInContext, runOutside } from '../../scheduler/context.ts'
 import { bindEvents } from './bind-events.ts'
@@ -23,7 +24,8 @@ interface UndiciMessage {
 
 export function watchHttpClients(patches: Patches, begin: ExchangeFactory, watchDirect: DirectRequestWatcher): void {
   watchNodeClient(patches, begin, watchDirect)
-  watchUndici(patches, begin, watchDirect)
+  // Bun imitates the channels of undici, but has no sockets behind them.
+  if (probeHost().hasAsyncHooks) watchUndici(patches, begin, watchDirect)
 }
 
 /**

@@ -17,6 +17,13 @@ export function divertReads(socket: Socket, patches: Patches, receive: (chunk: U
   })
   // With the option `onread`, Node bypasses the stream. It keeps the option under private symbols.
   const fields = socket as unknown as Record<symbol, unknown>
+  // Bun keeps a function that copies a chunk to the owner's buffer, and calls the owner.
+  const deliverKey = findSymbol(socket, 'kOnreadDeliver')
+  const deliver = deliverKey && fields[deliverKey]
+  if (deliverKey !== undefined && typeof deliver === 'function') {
+    patches.replace(fields, deliverKey, () => receive)
+    return (chunk) => void (chunk === null ? push : deliver).call(socket, chunk)
+  }
   const callbackKey = findSymbol(socket, 'kBufferCb')
   const bufferKey = findSymbol(socket, 'kBuffer')
   const onRead = callbackKey && (fields[callbackKey] as ReadCallback | null)
