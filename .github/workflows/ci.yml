@@ -25,7 +25,7 @@ jobs:
         arguments: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request') && '[""]' ||
           '["all static", "all checker", "all models", "all histories", "all races", "all clusters", "all traces",
-          "all reports", "all corpus", "all cli", "all examples", "all latest", "all package", "all bench"]') }}
+          "all reports", "all corpus", "all cli", "all examples", "all latest", "all runtimes", "all package", "all bench"]') }}
     runs-on: ubuntu-latest
     timeout-minutes: 60
     # .ci/install-servers needs root and the packages of Debian 12. The image has the oldest supported major version of Node.

@@ -19,6 +19,8 @@ export interface CorpusCase {
     | 'fuzz'
     | 'replay'
   readonly variation: string
+  /** The runtime that must execute the case, if that is not Node. */
+  readonly runtime?: 'Bun' | 'Deno'
   /** A suffix for the title of a case that cannot run here. It names the missing package. */
   readonly skipNote?: string
   /** Whether the case needs no server and so little time that the gate can run it. */
@@ -36,7 +38,7 @@ export const unvaried = 'as written'
 export const seeds: readonly number[] = [1, 2, 3]
 
 /** Returns the name under which a case is recorded. */
-export function nameOf({ subject, entryPoint, variation }: CorpusCase): string {
+export function nameOf({ subject, entryPoint, variation }: Pick<CorpusCase, 'subject' | 'entryPoint' | 'variation'>): string {
   return `${subject} / ${entryPoint} / ${variation}`
 }
 

@@ -6,7 +6,7 @@ import { readRecord } from './record.ts'
 
 const record = readRecord()
 /** A known miss that does not check its fix has nothing to test. */
-const testable = corpus.filter((one) => record[nameOf(one)] !== null || one.passFix !== undefined)
+const testable = corpus.filter((one) => one.runtime === undefined && (record[nameOf(one)] !== null || one.passFix !== undefined))
 const servers = new ProgramServers()
 afterAll(() => servers.stop())
 

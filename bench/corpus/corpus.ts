@@ -1,4 +1,5 @@
 /** The corpus of bugs that default options must keep finding. CONTRIBUTING.md says how to add a subject. */
+
 import { protocols } from '../../cluster/testing/protocols.ts'
 import { racePrograms } from '../../races/programs/testing/programs.ts'
 import { deepModelNames } from '../deep/names.ts'
@@ -10,6 +11,7 @@ import { createModelCase, createProofCase, listClusterCases, listReplicaCases, p
 import { listRaceCases } from './race-cases.ts'
 import { raftCases } from './raft-cases.ts'
 import { listReplayCases } from './replay-cases.ts'
+import { listRuntimeCases } from './runtime-cases.ts'
 import { designCases, editedModelCases } from './small-model-cases.ts'
 import { handlers } from './subjects/handlers.ts'
 import { locks } from './subjects/locks.ts'
@@ -25,7 +27,7 @@ import { workloads } from './subjects/workloads.ts'
 import { listSystemCases } from './system-cases.ts'
 import { listWorkloadCases } from './workload-cases.ts'
 
-export const corpus: readonly CorpusCase[] = [
+const onNode: readonly CorpusCase[] = [
   ...[...locks, ...reportedLocks].flatMap(listLockCases),
   ...[...objects, ...reportedObjects].flatMap(listObjectCases),
   ...[...racePrograms, ...handlers, ...reportedPrograms].flatMap(listRaceCases),
@@ -41,3 +43,5 @@ export const corpus: readonly CorpusCase[] = [
   ...[...deepModelNames, 'scylla-lwt-read'].map(createModelCase),
   ...[...provedScopes, ...provedProtocols].map(createProofCase),
 ]
+
+export const corpus: readonly CorpusCase[] = [...onNode, ...listRuntimeCases(onNode)]

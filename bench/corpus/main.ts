@@ -3,7 +3,7 @@
  * or a fix fails.
  *
  * `--only PATTERN` selects cases by name, and `--skip-fixes` runs only their bugs. `--write` records the results, but never a loss.
- * `--recorded` prints the record without running anything.
+ * `--recorded` prints the record without running anything. On Bun and Deno, it has only the cases of runtime-cases.ts.
  */
 import { parseArgs } from 'node:util'
 import { groupBy } from '../../core/collections.ts'
@@ -22,7 +22,8 @@ const { values } = parseArgs({
     recorded: { type: 'boolean' },
   },
 })
-const selected = corpus.filter((one) => new RegExp(values.only).test(nameOf(one)))
+const runtime = ['Bun', 'Deno'].find((name) => name in globalThis)
+const selected = corpus.filter((one) => one.runtime === runtime && new RegExp(values.only).test(nameOf(one)))
 if (selected.length === 0) throw new Error(`no case matches "${values.only}"; bench/corpus/found.json lists their names`)
 const record = readRecord()
 const results = values.recorded ? record : await runCases()
