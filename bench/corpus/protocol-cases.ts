@@ -81,11 +81,11 @@ export function createModelCase(name: string): CorpusCase {
     variation: unvaried,
     isQuick: false,
     findBug: async () => {
-      const { verdict, generated, swarm } = await check(await loadDeepModel(name), { bugs: ['b'], maxStates: modelStates.bug })
+      const { verdict, generated, swarm } = await check(await loadModel(name), { bugs: ['b'], maxStates: modelStates.bug })
       return verdict === 'violated' ? generated + (swarm?.steps ?? 0) : null
     },
     passFix: async () => {
-      const { verdict } = await check(await loadDeepModel(name), { maxStates: modelStates.fix })
+      const { verdict } = await check(await loadModel(name), { maxStates: modelStates.fix })
       if (verdict === 'violated') throw new Error(`${name} is violated without its bug`)
     },
   }
@@ -99,17 +99,17 @@ export function createProofCase({ name, constants, states }: ProvedScope): Corpu
     variation: 'proof',
     isQuick: false,
     findBug: async () => {
-      const { verdict, generated, swarm } = check(await loadDeepModel(name), { constants, bugs: ['b'] })
+      const { verdict, generated, swarm } = check(await loadModel(name), { constants, bugs: ['b'] })
       return verdict === 'violated' ? generated + (swarm?.steps ?? 0) : null
     },
     passFix: async () => {
-      const { verdict, distinct } = check(await loadDeepModel(name), { constants })
+      const { verdict, distinct } = check(await loadModel(name), { constants })
       if (verdict !== 'holds' || distinct > states) throw new Error(`${name} is ${verdict} after ${distinct} states; ${states} proved it`)
     },
   }
 }
 
-async function loadDeepModel(name: string): Promise<Model> {
-  const folder = deepModelNames.includes(name) ? '../deep' : './subjects/protocols'
-  return Object.values(await import(`${folder}/${name}.ts`))[0] as Model
+async function loadModel(name: string): Promise<Model> {
+  const path = deepModelNames.includes(name) ? `../deep/${name}.ts` : `./subjects/protocols/${name}.mjs`
+  return Object.values(await import(path))[0] as Model
 }

@@ -2,19 +2,13 @@
 // A follower that rejects an append says where the logs might agree. The leader stored that guess
 // as the follower's match index, and later counted it towards a commit.
 // Fix: a rejection only moves the index from which the leader sends.
-import { cell, cells, defineModel, ids, type Model, network } from 'counterpoint'
+import { cell, cells, defineModel, ids, network } from 'counterpoint'
 
-type Message = { term: number } & (
-  | { kind: 'ask'; lastIndex: number; lastTerm: number }
-  | { kind: 'vote' }
-  | { kind: 'append'; prev: number; prevTerm: number; entries: number[] }
-  | { kind: 'ack' | 'nack'; index: number }
-)
 // A log entry is just its term. Indexes start at 1. With three nodes, one other node makes a majority.
-const termAt = (log: readonly number[], index: number) => log[index - 1] ?? 0
-const follower = (term: number) => ({ term, role: 'follower', hasVoted: false, sent: [0, 0, 0], match: [0, 0, 0] })
+const termAt = (log, index) => log[index - 1] ?? 0
+const follower = (term) => ({ term, role: 'follower', hasVoted: false, sent: [0, 0, 0], match: [0, 0, 0] })
 
-export const ccfNackMatch: Model = defineModel({
+export default defineModel({
   name: 'ccf-nack-match',
   about: 'Raft with optimistic sending, and rejections that suggest a matching index',
   constants: { terms: { default: 3, isBound: true }, writes: { default: 3, isBound: true }, appends: { default: 4, isBound: true } },
@@ -22,11 +16,11 @@ export const ccfNackMatch: Model = defineModel({
   reduceByDefault: true,
   state: () => ({
     node: cells(3, follower(0)),
-    log: cells<number[]>(3, []),
-    committed: cell<number[]>([]), // the longest prefix that any leader has committed
+    log: cells(3, []),
+    committed: cell([]), // the longest prefix that any leader has committed
     writes: cell(0),
     appends: cell(0),
-    net: network<Message>({ nodes: 3 }),
+    net: network({ nodes: 3 }),
   }),
   actions: (on, c, bug) => ({
     campaign: on.action({

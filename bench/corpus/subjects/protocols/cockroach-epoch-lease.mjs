@@ -2,23 +2,16 @@
 // Fix: https://github.com/cockroachdb/cockroach/pull/101942
 // An epoch lease lasts as long as its holder's liveness record. A node that replaced an expired one
 // with an expiration lease did not raise the holder's epoch, so a heartbeat revived the old lease.
-import { cell, cells, defineModel, ids, type Model, network } from 'counterpoint'
+import { cell, cells, defineModel, ids, network } from 'counterpoint'
 
-type Liveness = { epoch: number; until: number }
 // An expiration lease has epoch 0, and an epoch lease has until 0.
-type Lease = { seq: number; holder: number; epoch: number; until: number }
-type Message =
-  | { kind: 'heartbeat'; record: Liveness }
-  | { kind: 'fence'; node: number; record: Liveness }
-  | { kind: 'liveness'; node: number; record: Liveness }
-  | { kind: 'propose' | 'lease'; lease: Lease }
+
 const [livenessRange, dataRange] = [3, 4] // both are replicated, so each acts as one reliable node
 const duration = 2
-const firstLease: Lease = { seq: 1, holder: 0, epoch: 1, until: 0 }
-const holds = (lease: Lease, record: Liveness, now: number) =>
-  lease.epoch === 0 ? now < lease.until : lease.epoch === record.epoch && now < record.until
+const firstLease = { seq: 1, holder: 0, epoch: 1, until: 0 }
+const holds = (lease, record, now) => (lease.epoch === 0 ? now < lease.until : lease.epoch === record.epoch && now < record.until)
 
-export const cockroachEpochLease: Model = defineModel({
+export default defineModel({
   name: 'cockroach-epoch-lease',
   about: 'Three nodes compete for a range lease, which is tied to an epoch or to an expiration time',
   constants: { ticks: { default: 4, isBound: true }, heartbeats: { default: 2, isBound: true }, attempts: { default: 3, isBound: true } },
@@ -26,13 +19,13 @@ export const cockroachEpochLease: Model = defineModel({
   reduceByDefault: true,
   state: () => ({
     now: cell(0), // clocks are exact
-    liveness: cells<Liveness>(3, { epoch: 1, until: duration }),
-    lease: cell<Lease>({ ...firstLease }),
+    liveness: cells(3, { epoch: 1, until: duration }),
+    lease: cell({ ...firstLease }),
     // Each node's possibly stale copy of the above.
     view: cells(3, () => ({ lease: { ...firstLease }, liveness: ids(3).map(() => ({ epoch: 1, until: duration })) })),
     heartbeats: cell(0),
     attempts: cell(0),
-    net: network<Message>({ nodes: 5 }),
+    net: network({ nodes: 5 }),
   }),
   actions: (on, c, bug) => ({
     tick: on.action({

@@ -2,17 +2,12 @@
 // A serial read answered right after the prepare round if it saw no unfinished write. A write that
 // one other replica had accepted could then surface later, between two reads.
 // Fix: a read runs an accept round too. Here it proposes the value that it read.
-import { cell, cells, defineModel, ids, type Model, network } from 'counterpoint'
+import { cell, cells, defineModel, ids, network } from 'counterpoint'
 
-type Proposal = { ballot: number; value: number }
-type Message =
-  | { kind: 'prepare' | 'accepted'; ballot: number }
-  | { kind: 'promise'; ballot: number; accepted: Proposal; learned: number }
-  | { kind: 'accept' | 'learn'; ballot: number; value: number }
-const nothing = (): Proposal => ({ ballot: 0, value: 0 })
-const idle = () => ({ phase: 'idle', op: 'read', ballot: 0, votes: [] as number[], best: nothing(), learned: 0 })
+const nothing = () => ({ ballot: 0, value: 0 })
+const idle = () => ({ phase: 'idle', op: 'read', ballot: 0, votes: [], best: nothing(), learned: 0 })
 
-export const scyllaLwtRead: Model = defineModel({
+export default defineModel({
   name: 'scylla-lwt-read',
   about: 'Lightweight transactions: each of three replicas coordinates Paxos rounds on one register',
   constants: { operations: { default: 4, isBound: true } },
@@ -22,8 +17,8 @@ export const scyllaLwtRead: Model = defineModel({
     replica: cells(3, { promised: 0, accepted: nothing(), learned: 0 }),
     round: cells(3, idle()),
     clock: cell(0), // ballots are timestamps, and a write stores its ballot as the value
-    net: network<Message>({ nodes: 3 }),
-    results: cells<number | null>(c.operations + 1, null), // what the read with each ballot returned
+    net: network({ nodes: 3 }),
+    results: cells(c.operations + 1, null), // what the read with each ballot returned
     quietSince: cells(c.operations + 1, -1), // for a read that began with no write running: the last write's ballot
     lastWrite: cell(0),
   }),

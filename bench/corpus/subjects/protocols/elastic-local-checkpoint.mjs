@@ -3,14 +3,13 @@
 // Copies of a shard must agree up to the global checkpoint, the least of their local checkpoints.
 // A replica kept its local checkpoint under a new primary, and so vouched for the old one's operations.
 // Fix: on seeing a new term, it throws its local checkpoint back to the global checkpoint.
-import { cell, cells, defineModel, ids, type Model, network } from 'counterpoint'
+import { cell, cells, defineModel, ids, network } from 'counterpoint'
 
-type Message = { kind: 'op'; term: number; seq: number; value: number; global: number } | { kind: 'ack'; term: number; local: number }
 const [gap, noOp] = [0, -1]
 // The local checkpoint counts the operations that were processed without a gap.
-const localOf = (done: readonly boolean[]) => (done.includes(false) ? done.indexOf(false) : done.length)
+const localOf = (done) => (done.includes(false) ? done.indexOf(false) : done.length)
 
-export const elasticLocalCheckpoint: Model = defineModel({
+export default defineModel({
   name: 'elastic-local-checkpoint',
   about: 'A primary replicates operations out of order, and resyncs the replicas after a failover',
   constants: { copies: { default: 4, min: 3 }, writes: { default: 3, isBound: true }, failovers: { default: 2, isBound: true } },
@@ -27,7 +26,7 @@ export const elasticLocalCheckpoint: Model = defineModel({
     term: cell(1),
     reported: cells(c.copies, 0), // the local checkpoints that the primary has heard
     writes: cell(0),
-    net: network<Message>({ nodes: c.copies }),
+    net: network({ nodes: c.copies }),
   }),
   actions: (on, c, bug) => ({
     write: on.action({

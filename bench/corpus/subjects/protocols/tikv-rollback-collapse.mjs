@@ -2,15 +2,12 @@
 // A reader that finds no lock on a transaction's primary key rolls the transaction back there.
 // That record was not protected, so a later rollback could collapse it. The transaction could then
 // lock the key after all and commit, while the reader rolled back its other keys.
-import { cell, cells, defineModel, ids, type Model, network, set } from 'counterpoint'
+import { cell, cells, defineModel, ids, network, set } from 'counterpoint'
 
-type Request = 'lock' | 'prewrite' | 'commit' | 'check' | 'rollback'
-type Reply = 'locked' | 'prewritten' | 'committed' | 'aborted' | 'refused'
-type Key = { lock: 'none' | 'pessimistic' | 'prewrite'; record: 'none' | 'commit' | 'rollback' | 'protected' }
 const primary = 0
 
 // The keys are nodes 0 to keys - 1. The transaction's client and a reader follow them.
-export const tikvRollbackCollapse: Model = defineModel({
+export default defineModel({
   name: 'tikv-rollback-collapse',
   about: 'A pessimistic Percolator transaction races with a reader that cleans up its locks',
   constants: {
@@ -21,12 +18,12 @@ export const tikvRollbackCollapse: Model = defineModel({
   },
   bugs: { b: 'The rollback of a primary key without a lock can be collapsed' },
   state: (c) => ({
-    key: cells<Key>(c.keys, { lock: 'none', record: 'none' }),
-    phase: cell<'start' | 'lock' | 'prewrite' | 'commit' | 'done' | 'failed'>('start'),
-    answered: set<number>(),
+    key: cells(c.keys, { lock: 'none', record: 'none' }),
+    phase: cell('start'),
+    answered: set(),
     retries: cell(0),
     cleanups: cell(0),
-    net: network<Request | Reply>({ nodes: c.keys + 2, duplicates: c.duplicates }),
+    net: network({ nodes: c.keys + 2, duplicates: c.duplicates }),
   }),
   actions: (on, c, bug) => {
     const [keys, client, reader] = [ids(c.keys), c.keys, c.keys + 1]
@@ -45,7 +42,7 @@ export const tikvRollbackCollapse: Model = defineModel({
         when: (s, _, k) => (s.phase === 'lock' || s.phase === 'prewrite') && !s.answered.has(k) && s.retries < c.retries,
         then: (s, _, k) => {
           s.retries++
-          s.net.send(client, k, s.phase as Request)
+          s.net.send(client, k, s.phase)
         },
       }),
       // The reader meets a lock that looks expired, and asks the primary for the outcome.
@@ -69,7 +66,7 @@ export const tikvRollbackCollapse: Model = defineModel({
         when: (_, to) => to < client,
         then: (s, k, request, from) => {
           const key = s.key[k]
-          const reply = (answer: Reply) => s.net.send(k, from, answer)
+          const reply = (answer) => s.net.send(k, from, answer)
           if (request === 'lock') {
             if (key.record !== 'none') return reply('refused')
             if (key.lock === 'none') key.lock = 'pessimistic'
