@@ -214,10 +214,11 @@ export class RaceOutcomePattern {
         ? this.#compile(before, place.member(beforeKey))
         : undefined
     const entries = members.map(({ entry }) => entry)
-    const hasVaryingFixture = members.some(
-      ({ name, isKept, place }) => isKept && isScalar(value[name] as Json) && !place.words().stable.has(String(value[name])),
-    )
-    if (entries.every(isExact) && !hasVaryingFixture) return createLiteral(value)
+    const isStable = ({ name, place }: (typeof members)[number]): boolean => place.words().stable.has(String(value[name]))
+    const fixtures = members.filter(({ name, isKept }) => isKept && isScalar(value[name] as Json))
+    if (entries.every(isExact) && fixtures.every(isStable)) return createLiteral(value)
+    // Without an old version to match, only the values that `setup` repeats say which row was updated.
+    if (origin === undefined) for (const fixture of fixtures.filter(isStable)) fixture.isKept = false
     if (!members.every(({ key }) => isExact(key)))
       return {
         match: (other, clock, conditions) => isJsonObject(other) && matchUnordered(entries, Object.entries(other), clock, conditions),

@@ -194,6 +194,24 @@ for (const { name, skipNote, start, connect, serial } of clients)
       expect(message).toMatch(/this schedule: .*'<before>'.*credits: 2/)
     })
 
+    it.each([
+      ['setup numbers their email addresses', () => `'user${++emails}@example.com'`, () => 'email'],
+      ['the call stores the date', () => 'null', () => `'${new Date().toISOString()}'`],
+    ])('sees which of two rows with fixed keys is updated if %s', async (_, createEmail, updateEmail) => {
+      async function setup(): Promise<void> {
+        await query("delete from users where id in ('u0', 'u1')")
+        await query(`insert into users (id, email, credits) values ('u0', ${createEmail()}, 1), ('u1', ${createEmail()}, 1)`)
+        await resetStock()
+      }
+      async function clear(): Promise<void> {
+        const id = `u${(await read('select n from stock where item = 1')) % 2}`
+        await query(`update users set credits = 0, email = ${updateEmail()} where id = '${id}'`)
+      }
+      const { message } = await raceOf(checkRaces({ setup, calls: { clear, add: () => add(1).then(() => add(1)) } }))
+      expect(message).toMatch(/this schedule: .*id: 'u1'/)
+      expect(await checkRaces({ setup, calls: { clear, add: () => add(2) } })).toMatchObject({ exhausted: true, warnings: [] })
+    })
+
     it('sees which new row is deleted', async () => {
       const remove = async (user: string) => void (await query(`delete from users where ${user}`))
       expect(await checkRaces({ setup: () => createUser(), calls: twice(remove) })).toMatchObject({ exhausted: true, warnings: [] })
