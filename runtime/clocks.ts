@@ -3,6 +3,7 @@ import os from 'node:os'
 import { badOption } from '../core/errors.ts'
 import { getOrMake } from '../core/get-or-make.ts'
 import { divertMethods, type Patches, SharedPatches } from './patches.ts'
+import { findMockedDate } from './real-time.ts'
 
 /** The time as the code under test sees it. */
 export interface VirtualClock {
@@ -54,6 +55,10 @@ export function reclaimDate(patches: Patches): void {
 function patchDate(patches: Patches): void {
   const RealDate = Date
   if (RealDate.now === undefined) throw badOption('the test has replaced Date with a mock that lacks Date.now; spy on Date.now instead')
+  // A subclass may freeze only its constructor, and inherit the real `now`, from which all readings are derived here.
+  const constructedMs = findMockedDate(() => Number(new RealDate()))
+  if (constructedMs !== undefined && findMockedDate(() => RealDate.now()) === undefined)
+    patches.define(RealDate, 'now', { value: () => constructedMs, writable: true })
   const VirtualDate = getOrMake(dateProxies, RealDate, () => createDateProxy(RealDate))
   divertMethods(patches, findClock, RealDate, { now: ({ dateMs }) => dateMs })
   virtualNows.add(RealDate.now)

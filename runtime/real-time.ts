@@ -26,6 +26,12 @@ function areTimersNative(): boolean {
   return areTimersNodes || (areTimersUnmarked && !probeHost().hasAsyncHooks)
 }
 
+/** Returns the date that `read` returns, unless that is the real one. */
+export function findMockedDate(read: () => number): number | undefined {
+  const [beforeMs, dateMs, afterMs] = [realDateNow(), read(), realDateNow()]
+  return dateMs < beforeMs || dateMs > afterMs ? dateMs : undefined
+}
+
 /** Returns the milliseconds since an arbitrary moment. Fake timers replace `process.hrtime`, but not `process.uptime`. */
 export function elapsedMs(): number {
   return 1000 * uptime()

@@ -13,17 +13,25 @@ const step = controlled(async () => {}, 'step')
 
 const readDate = () => Date.parse(new Date().toISOString())
 
+class FrozenDate extends Date {
+  constructor(date: number | string = frozenMs) {
+    super(date)
+  }
+}
+
 const mocks: [string, () => unknown][] = [
   ['vi.setSystemTime', () => vi.setSystemTime(frozenMs)],
   ['fake timers for Date', () => vi.useFakeTimers({ toFake: ['Date'], now: frozenMs })],
   ['vi.spyOn', () => vi.spyOn(Date, 'now').mockReturnValue(frozenMs)],
   ['mock.method', () => mock.method(Date, 'now', () => frozenMs)],
   ['mock.timers', () => mock.timers.enable({ apis: ['Date'], now: frozenMs })],
+  ['a subclass that inherits Date.now', () => vi.stubGlobal('Date', FrozenDate)],
 ]
 
 function restoreDate(): void {
   vi.useRealTimers()
   vi.restoreAllMocks()
+  vi.unstubAllGlobals()
   mock.reset()
 }
 
@@ -81,7 +89,7 @@ describe.each(mocks)('with %s', (_, freeze) => {
   it('gives the operations of a program that date', async () => {
     freeze()
     const days = new Set<number>()
-    const system = () => ({ read: () => step().then(() => days.add(Math.round((Date.now() - frozenMs) / dayMs)) && 0) })
+    const system = () => ({ read: () => step().then(() => days.add(Math.round((readDate() - frozenMs) / dayMs)) && 0) })
     await fc.assert(linearizable(counter, { commands: { read: fc.constant(null) }, system }), { seed: 1, numRuns: 3 })
     expect([...days]).toEqual([0])
   })

@@ -9,7 +9,7 @@
  * This file holds the run's phase, virtual time and fault, and fires its steps. `RunLoop` decides which steps are offered.
  */
 import { addHostRemedy, probeHost } from '../../runtime/host.ts'
-import { realDateNow } from '../../runtime/real-time.ts'
+import { findMockedDate, realDateNow } from '../../runtime/real-time.ts'
 import { isPoll } from './background.ts'
 import { BackgroundWork } from './background-work.ts'
 import { RaceClock } from './clock.ts'
@@ -32,8 +32,7 @@ export function createRun(settings: RunSettings): ManagedRun {
 
 /** Returns the date of code outside any run, if a test has mocked it. */
 function readMockedDate(): number | undefined {
-  const [beforeMs, dateMs, afterMs] = [realDateNow(), runOutside(() => Date.now?.()), realDateNow()]
-  return dateMs < beforeMs || dateMs > afterMs ? dateMs : undefined
+  return findMockedDate(() => runOutside(() => Date.now?.()))
 }
 
 class ScheduledRun extends RunRecord implements LoopedRun {
