@@ -24,6 +24,7 @@ import { reportedPackages } from './subjects/reported-packages.ts'
 import { stores } from './subjects/stores.ts'
 import { systems } from './subjects/systems.ts'
 import { workloads } from './subjects/workloads.ts'
+import { suiteCases } from './suite-cases.ts'
 import { listSystemCases } from './system-cases.ts'
 import { listWorkloadCases } from './workload-cases.ts'
 
@@ -32,6 +33,7 @@ const onNode: readonly CorpusCase[] = [
   ...[...objects, ...reportedObjects].flatMap(listObjectCases),
   ...[...racePrograms, ...handlers, ...reportedPrograms].flatMap(listRaceCases),
   ...[...packages, ...reportedPackages].flatMap(listOperationsCases),
+  ...suiteCases,
   ...systems.flatMap((subject) => listSystemCases(subject)),
   ...workloads.flatMap(listWorkloadCases),
   ...Object.entries({ ...protocols, ...stores }).flatMap(([name, protocol]) => listClusterCases(name, protocol)),

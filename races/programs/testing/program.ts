@@ -3,7 +3,7 @@ import pg from 'pg'
 import type { RaceCalls, RaceOptions } from '../../../api/races.ts'
 
 export type ProgramVariant = 'racy' | 'fixed'
-export type ProgramServer = 'postgres' | 'mariadb' | 'redis'
+export type ProgramServer = 'postgres' | 'mariadb' | 'redis' | 'mongodb'
 export type ProgramUrls = Readonly<Record<ProgramServer, string>>
 export type ProgramOptions = RaceOptions<unknown, RaceCalls<unknown>>
 
