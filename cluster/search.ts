@@ -9,6 +9,7 @@ import { clip, visible } from '../core/text/text.ts'
 import { toWarnings } from '../properties/review/caveat.ts'
 import { describeCountedRefusal } from '../properties/review/returned-refusals.ts'
 import { reclaimDate } from '../runtime/clocks.ts'
+import { describeHostLimit, probeHost } from '../runtime/host.ts'
 import { nextTurn } from '../runtime/real-time.ts'
 import { type ClusterConsistency, listFinalCalls, resolveConsistency, settlingLevels } from './consistency-options.ts'
 import { type BatchCoverage, type Coverage, createCoverage, explainUntestedLevel, explainVacuity, mergeLevels } from './coverage.ts'
@@ -584,6 +585,10 @@ export class ClusterSearch {
     if (caveats.some(({ kind }) => kind === 'uncompared-reads')) lines.push('Only one node made final reads, so no replicas were compared.')
     if (this.#hasReachedDefaultLimit)
       lines.push(`The search stopped after ${defaultLimitsMs.search / 1000} s. Give runs for a sample that is the same on every machine.`)
+    if (!probeHost().hasMicrotaskHook)
+      lines.push(
+        `A node may have waited for real I/O unnoticed, because ${describeHostLimit('functions that were saved before the check')}.`,
+      )
     // Shared packages are the only shortcut that programs take.
     if (this.#isExact && this.#test.host.roles !== undefined) lines.push(describeStatefulPackage(this.#statefulPackage))
     return { ...this.#coverage.sample, ...summarize(lines, { warnings }), untested: [...reasons.keys()] }

@@ -5,9 +5,8 @@ import { pick } from '../../core/collections.ts'
 import { badOption, thrownText } from '../../core/errors.ts'
 import { formatCount, joinWithAnd, plural } from '../../core/text/quantities.ts'
 import { findVacuity, toWarnings } from '../../properties/review/caveat.ts'
-import { probeHost } from '../../runtime/host.ts'
 import { RunCaveats } from '../coverage.ts'
-import { describeUntriedStarts } from '../scheduler/microtasks.ts'
+import { listUntriedStarts } from '../scheduler/microtasks.ts'
 import type { ScenarioExecution, ScenarioExecutor } from './executor.ts'
 import type { FindingSet } from './findings.ts'
 import type { ScenarioJudge } from './judge.ts'
@@ -84,7 +83,7 @@ export class OperationsCoverage extends RunCaveats {
     )
     const untested = [
       ...this.listUntested(),
-      ...(probeHost().hasMicrotaskHook ? [] : [describeUntriedStarts()]),
+      ...listUntriedStarts(),
       ...timeouts,
       ...(this.#hasReference ? [] : ['Bugs that also occur without concurrency; give a reference to find them.']),
     ]

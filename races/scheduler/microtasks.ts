@@ -73,6 +73,11 @@ export function describeUntriedStarts(): string {
   return `Some starts between two awaits remain, because ${describeHostLimit('microtasks')}.`
 }
 
+/** Returns that sentence for a search that only samples, if the runtime makes it estimate its ticks. */
+export function listUntriedStarts(): string[] {
+  return probeHost().hasMicrotaskHook ? [] : [describeUntriedStarts()]
+}
+
 /**
  * Returns whether one step can run within the tick of another. One of the two must be a start, because Node gives every reply and timer a
  * tick of its own. An operation is atomic, and shares no tick.

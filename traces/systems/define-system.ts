@@ -11,6 +11,7 @@ import { validateOptions } from '../../core/options.ts'
 import { withPrintedProgress } from '../../core/progress.ts'
 import { decodeText } from '../../io/text-file.ts'
 import { chubby, dynamo, replication, transactions } from '../../models/index.ts'
+import { listUntriedStarts } from '../../races/scheduler/microtasks.ts'
 import { listCallerFiles } from '../../runtime/caller-files.ts'
 import type { TraceDocument } from '../document/format.ts'
 import { readTrace } from '../document/read-trace.ts'
@@ -172,7 +173,7 @@ function listCaveats({ runner }: SystemCheck, anomalies: readonly AnomalyResult[
   const hasFallenBack = verdict === 'holds' && runner.fallbackReason !== undefined
   return {
     untested: [
-      ...(verdict === 'holds' ? [...listUninterrupted(runner.profile), ...listSharedState(runner.profile)] : []),
+      ...(verdict === 'holds' ? [...listUninterrupted(runner.profile), ...listSharedState(runner.profile), ...listUntriedStarts()] : []),
       ...omitted.map(({ name, reason }) => `${name}: ${reason}`),
     ],
     warnings: [
