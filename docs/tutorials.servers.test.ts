@@ -142,7 +142,7 @@ const tutorials: Readonly<Record<string, (project: TutorialProject) => Promise<v
     project.save('cache.mjs', project.readBlock('Write the code'))
     project.save('cache.test.mjs', project.readBlock('List its operations'))
     expect(project.runTests(1)).toContain(trimLines(project.readBlock('Read the report')))
-    replaceInFile(project.pathOf('cache.mjs'), /^ {4}const value(.*\n){3}/m, project.readBlock('Fix it'))
+    replaceInFile(project.pathOf('cache.mjs'), /^ {4}const value(.*\n){4}/m, project.readBlock('Fix it'))
     expect(project.runTests(0)).toContain('pass 1')
   },
 

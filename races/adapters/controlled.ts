@@ -7,6 +7,14 @@ import { refuseIfFenced } from '../scheduler/fence.ts'
 import { everything } from '../scheduler/footprint.ts'
 import { scheduleOperation } from '../scheduler/operation.ts'
 
+/** The options of `controlled` and `fallible`. */
+export interface ControlledOptions<Args extends unknown[]> {
+  /** Marks a function that acts on the outside world, as by sending a mail. Its successful calls and their arguments join the outcome. */
+  readonly effect?: boolean
+  /** Returns a key for a call of an `effect`. Calls with equal keys count once. */
+  readonly idempotencyKey?: (...args: Args) => string | number | undefined
+}
+
 /**
  * Makes an asynchronous function a scheduling point: during a search, other calls can run before it starts and before its caller gets
  * the result. Outside a search, it is called directly. Use it for clients that Counterpoint does not know, and for fakes.
@@ -17,17 +25,9 @@ import { scheduleOperation } from '../scheduler/operation.ts'
 export function controlled<This, Args extends unknown[], Result>(
   operation: (this: This, ...args: Args) => Result,
   name: string = operation.name || 'operation',
-  options: {
-    /** Marks a function that acts on the outside world, as by sending a mail. Its successful calls and their arguments join the outcome. */
-    readonly effect?: boolean
-    /** Returns a key for a call of an `effect`. Calls with equal keys count once. */
-    readonly idempotencyKey?: (...args: NoInfer<Args>) => string | number | undefined
-  } = {},
+  options: ControlledOptions<NoInfer<Args>> = {},
 ): (this: This, ...args: Args) => Promise<Awaited<Result>> {
-  validateOptions('controlled', options, { effect: true, idempotencyKey: true })
-  if (typeof operation !== 'function') throw badArgument('controlled: expected a function; wrap each method of an object separately')
-  if (options.idempotencyKey !== undefined && (typeof options.idempotencyKey !== 'function' || !options.effect))
-    throw badOption('controlled: idempotencyKey must be a function of the arguments, and needs effect: true')
+  validateCallback('controlled', operation, options)
   return function (this: This, ...args: Args): Promise<Awaited<Result>> {
     const run = rawContext()?.call.run
     const delay = run?.phase === 'setup' ? run.settings.delaySetupCall?.() : undefined
@@ -52,6 +52,15 @@ export function controlled<This, Args extends unknown[], Result>(
       send: options.effect ? sendEffect : send,
       footprint: () => everything,
       isInProcess: true,
+      onReply: call.run.onInvocation?.({ owner: call, name, args, isEffect: Boolean(options.effect) }),
     })
   }
+}
+
+/** Throws if the arguments of `controlled` or `fallible` are invalid. */
+export function validateCallback(caller: string, callback: unknown, options: ControlledOptions<never>): void {
+  validateOptions(caller, options, { effect: true, idempotencyKey: true })
+  if (typeof callback !== 'function') throw badArgument(`${caller}: expected a function; wrap each method of an object separately`)
+  if (options.idempotencyKey !== undefined && (typeof options.idempotencyKey !== 'function' || !options.effect))
+    throw badOption(`${caller}: idempotencyKey must be a function of the arguments, and needs effect: true`)
 }

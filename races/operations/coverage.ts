@@ -9,6 +9,7 @@ import { RunCaveats } from '../coverage.ts'
 import { listUntriedStarts } from '../scheduler/microtasks.ts'
 import type { ScenarioExecution, ScenarioExecutor } from './executor.ts'
 import type { FindingSet } from './findings.ts'
+import { DuplicateInvocations } from './invocations.ts'
 import type { ScenarioJudge } from './judge.ts'
 import type { OperationsPlan, RaceOperationsResult } from './options.ts'
 
@@ -20,6 +21,7 @@ export class OperationsCoverage extends RunCaveats {
   readonly #failures: Map<string, string | null> = new Map()
   /** Maps the delay of each timeout to whether one has fired. */
   readonly #timeouts: Map<number, boolean> = new Map()
+  readonly #duplicates: DuplicateInvocations = new DuplicateInvocations()
   /** Whether a call has overlapped another, or work that another has left behind. */
   #hasOverlap = false
   /** Whether any run has had something that can be wrong, other than an error. */
@@ -32,7 +34,9 @@ export class OperationsCoverage extends RunCaveats {
     this.#hasEvidence = plan.check !== undefined
   }
 
-  addExecution({ steps, calls, outcome: { state } }: ScenarioExecution): void {
+  addExecution(execution: ScenarioExecution): void {
+    const { steps, calls } = execution
+    this.#duplicates.add(execution)
     this.schedules++
     this.add(steps.run)
     for (const [delayMs, hasFired] of steps.timeouts) this.#timeouts.set(delayMs, hasFired || this.#timeouts.get(delayMs) === true)
@@ -44,7 +48,7 @@ export class OperationsCoverage extends RunCaveats {
       this.#hasEvidence ||= outcome === undefined || (!outcome.isError && outcome.result !== null)
     }
     this.#hasOverlap ||= steps.run.trace.some(({ kind }) => kind !== 'start')
-    this.#hasEvidence ||= steps.hasSection || Object.keys(state).length > 0
+    this.#hasEvidence ||= steps.hasSection || Object.keys(execution.outcome.state).length > 0
   }
 
   /**
@@ -85,6 +89,10 @@ export class OperationsCoverage extends RunCaveats {
       ...this.listUntested(),
       ...listUntriedStarts(),
       ...timeouts,
+      ...[...this.#duplicates.names].map(
+        (name) =>
+          `Whether ${name} may run twice at once with equal arguments, as it did although sequential calls need it once; if not, give it { effect: true }.`,
+      ),
       ...(this.#hasReference ? [] : ['Bugs that also occur without concurrency; give a reference to find them.']),
     ]
     const verdict = `No race in ${plural(schedules, 'schedule')} of ${plural(scenarios, 'scenario')}`

@@ -4,6 +4,9 @@
  * A *finding* is a shrunk failure. Its name consists of its *trigger*, which is the parallel operations and the faults, and its symptom, as
  * in `delete | fetch: get returns nothing`. A later failure is taken for a known finding if its scenario contains the trigger and it has the
  * same symptom. If it has further operations, they may distort a wrong result, so it only needs to concern the same result.
+ *
+ * All failures that consist only in calls sharing an invocation of one function are one finding. Each also has its ordinary name, by which
+ * `accept` may list it instead.
  */
 import { joinWithAnd } from '../../core/text/quantities.ts'
 import type { ScenarioFailure } from './judge.ts'
@@ -18,9 +21,16 @@ export interface RaceFinding extends ScenarioFailure {
   readonly schedules: number
 }
 
+/** The number of unaccepted symptoms after which a trigger is no longer examined. */
+const maxSymptoms = 20
+
 /** The findings of one search. */
 export class FindingSet {
   readonly all: RaceFinding[] = []
+  /** Maps each trigger that has `maxSymptoms` to one of its scenarios. */
+  readonly crowded: Map<string, ObjectScenario> = new Map()
+  /** The functions with a finding about shared invocations. `explains` ignores those, since a symptom does not show whether it is one. */
+  readonly sharedFunctions: Set<string> = new Set()
   /** The shrunk failures, of which several may have one name. */
   readonly #known: ScenarioFailure[] = []
   readonly #accept: readonly (string | RegExp)[]
@@ -38,17 +48,28 @@ export class FindingSet {
     return this.#accept.filter((entry) => !this.all.some(({ name }) => matchesEntry(name, entry)))
   }
 
-  /** Records a shrunk failure, which is a new finding if its name is new. */
-  add(failure: ScenarioFailure, schedules: number): void {
-    this.#known.push(failure)
-    const trigger = describeTrigger(failure.execution.scenario)
-    const name = `${trigger}: ${failure.symptom.text}`
+  /**
+   * Records a shrunk failure, which is a new finding if its name is new.
+   * @param shared the function whose invocation the calls have shared, if nothing else is wrong with the run
+   */
+  add(failure: ScenarioFailure, schedules: number, shared?: string): void {
+    const { scenario } = failure.execution
+    const isAccepted = (name: string): boolean => this.#accept.some((entry) => matchesEntry(name, entry))
+    let trigger = describeTrigger(scenario)
+    let name = `${trigger}: ${failure.symptom.text}`
+    if (shared === undefined || isAccepted(name)) this.#known.push(failure)
+    else {
+      this.sharedFunctions.add(shared)
+      name = trigger = `overlapping calls share one invocation of ${shared}`
+    }
     if (this.all.some((finding) => finding.name === name)) return
-    this.all.push({ ...failure, name, trigger, schedules, isAccepted: this.#accept.some((entry) => matchesEntry(name, entry)) })
+    this.all.push({ ...failure, name, trigger, schedules, isAccepted: isAccepted(name) })
+    if (this.unaccepted.filter((finding) => finding.trigger === trigger).length === maxSymptoms) this.crowded.set(trigger, scenario)
   }
 
   /** Returns whether a known failure accounts for a symptom in a scenario, or, if none is given, could account for one. */
   explains(scenario: ObjectScenario, symptom?: Symptom): boolean {
+    if ([...this.crowded.values()].some((known) => containsTrigger(scenario, known))) return true
     return this.#known.some(
       (known) =>
         containsTrigger(scenario, known.execution.scenario) &&

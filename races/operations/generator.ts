@@ -75,6 +75,33 @@ export class ScenarioGenerator {
     ).flat()
   }
 
+  /**
+   * Lists the scenarios in which a slow call is overtaken by an update and by a second slow call, so that the older reply may be applied
+   * last. An update may show only through the slow call, as a change at a server does, so any operation that returns nothing may be one,
+   * and any that returns something may be a reader.
+   */
+  listOvertakings(): ObjectScenario[] {
+    const traitsOf = (operation: ResolvedOperation): OperationTraits => this.#profile.of(operation)
+    const hasValue = (operation: ResolvedOperation): boolean => [...traitsOf(operation).results].some((result) => result !== 'null')
+    const others = this.#operations.filter((operation) => !traitsOf(operation).entersSection)
+    const updates = others.filter((operation) => traitsOf(operation).mutates || !hasValue(operation))
+    const readers = sortBy(others.filter(hasValue), [(one) => traitsOf(one).mutates === true, (one) => traitsOf(one).takesTime])
+    const suffix = readers.slice(0, maxReaders).map((operation) => createCall(operation))
+    const slow = others.filter((operation) => traitsOf(operation).takesTime && !traitsOf(operation).advancesClock)
+    return sortBy(updates, (update) => traitsOf(update).takesTime).flatMap((update) =>
+      slow
+        .filter((operation) => operation !== update)
+        .map((operation) => createScenario({ clients: [[createCall(operation)], [createCall(update), createCall(operation)]], suffix })),
+    )
+  }
+
+  /** Lists the scenarios in which a call of one of these operations times out, and the next call meets the work that it has abandoned. */
+  listAbandonments(timed: readonly ResolvedOperation[]): ObjectScenario[] {
+    return timed.flatMap((first) =>
+      this.#operations.map((second) => createScenario({ clients: [[createCall(first), createCall(second)]], hasEarlyTimers: true })),
+    )
+  }
+
   /** Yields random scenarios without end. The pairs take turns, and get a prefix, other arguments and further calls. */
   *generateLarger(): Generator<ObjectScenario> {
     // Calls that take no time cannot overlap, unless they await something that is no step.

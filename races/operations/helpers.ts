@@ -2,7 +2,7 @@
 import { isAsyncFunction } from 'node:util/types'
 import { badArgument, badOption } from '../../core/errors.ts'
 import { countRule } from '../../core/options.ts'
-import { controlled } from '../adapters/controlled.ts'
+import { type ControlledOptions, controlled, validateCallback } from '../adapters/controlled.ts'
 import { currentCall } from '../scheduler/context.ts'
 import { findScenarioRun } from './scenario-run.ts'
 
@@ -10,18 +10,20 @@ import { findScenarioRun } from './scenario-run.ts'
  * Like `controlled`, but a search of `operations` may also make an invocation fail, without running the function. It then rejects, or, if
  * the function is not declared `async`, may also throw at once. Use it for the loaders, factories and tasks that an object calls.
  * @param name the function's name in reports
+ * @param options as for `controlled`. With `effect`, a duplicate load is a finding; a failed invocation is no effect
  * @example
- * const load = fallible(async (key: string) => rows.get(key), 'load')
+ * const load = fallible(async (key: string) => rows.get(key), 'load', { effect: true })
  */
 export function fallible<This, Args extends unknown[], Result>(
   callback: (this: This, ...args: Args) => Result,
   name: string = callback?.name || 'callback',
+  options: ControlledOptions<NoInfer<Args>> = {},
 ): (this: This, ...args: Args) => Promise<Awaited<Result>> {
-  if (typeof callback !== 'function') throw badArgument('fallible: expected a function; wrap each method of an object separately')
+  validateCallback('fallible', callback, options)
   const fail = (..._args: Args): never => {
     throw new Error(`injected failure of ${name}`)
   }
-  const [succeed, reject] = [controlled(callback, name), controlled(fail, name)]
+  const [succeed, reject] = [controlled(callback, name, options), controlled(fail, name)]
   return function (this: This, ...args: Args): Promise<Awaited<Result>> {
     const run = findScenarioRun()
     if (run === undefined) currentCall()?.run.addAssumption(`${name} never failed, because only a search of operations injects failures.`)

@@ -45,6 +45,20 @@ describe.skipIf(redisSkipNote)(`operations on Redis${redisSkipNote}`, () => {
   })
 })
 
+it.runIf(process.platform === 'linux')('does not end the process while a step is paused and another thread is busy', () => {
+  const busy = `const flag = require('node:worker_threads').workerData
+    while (process.cpuUsage().user < 13e6) for (let count = 0; count < 1e7; count++);
+    Atomics.store(flag, 0, 1)
+    Atomics.notify(flag, 0)`
+  const program = `import { Worker } from 'node:worker_threads'
+    import { checkRaces, criticalSection } from 'counterpoint/races'
+    const flag = new Int32Array(new SharedArrayBuffer(4))
+    new Worker(${JSON.stringify(busy)}, { eval: true, execArgv: [], workerData: flag })
+    const task = criticalSection(3)
+    await checkRaces({ setup: () => {}, operations: { run: () => task().then(() => void Atomics.wait(flag, 0, 0)) }, schedules: 10 })`
+  expect(spawnSync(process.execPath, ['--input-type=module', '-e', program])).toMatchObject({ signal: null, status: 0 })
+})
+
 it('names the scenario of an endless loop, and ends the process', () => {
   const program = `import { checkRaces, criticalSection } from 'counterpoint/races'
     const task = criticalSection()

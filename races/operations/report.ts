@@ -1,6 +1,7 @@
 /** Formats the findings of a search of `operations`. */
 import { inspect } from 'node:util'
-import { groupBy } from '../../core/collections.ts'
+import { groupBy, sortBy } from '../../core/collections.ts'
+import { thrownText } from '../../core/errors.ts'
 import { textWidth } from '../../core/text/characters.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { clip, visible } from '../../core/text/text.ts'
@@ -23,28 +24,31 @@ export interface LocatedFinding extends RaceFinding {
 const maxCellWidth = 70
 /** The number of steps that are shown at each end of a long schedule. */
 const stepsPerEnd = 20
+/** The number of lines that a report may reach by showing further triggers in full. */
+const maxLines = 40
 
-/** Shows the first finding of each trigger in full, and only the calls of its other symptoms. */
-export function describeFindings(findings: readonly LocatedFinding[], notes: readonly string[]): RaceFailure {
-  const groups = Object.values(groupBy(findings, 'trigger')) as [LocatedFinding, ...LocatedFinding[]][]
-  const sections = groups.flatMap(([first, ...others]) => [
-    `Race: ${first.name}`,
-    '',
-    ...[...formatCalls(first), '', ...explain(first)].map((line) => `  ${line}`.trimEnd()),
-    ...(first.execution.scenario.clients.length > 0 ? formatSteps(first) : []),
-    `replay: '${encodeFinding(first)}'`,
-    ...others.flatMap((other) => [
-      '',
-      `Also: ${other.name}`,
-      ...formatCalls(other).map((line) => `  ${line}`.trimEnd()),
-      `replay: '${encodeFinding(other)}'`,
-    ]),
-    '',
-  ])
-  const accept = findings.map(({ name }) => `  ${inspect(name, { breakLength: Number.POSITIVE_INFINITY })},`)
+/** Shows the clearest finding of each trigger in full while the report stays short, and gives every finding one line in the final list. */
+export function describeFindings(found: readonly LocatedFinding[], notes: readonly string[]): RaceFailure {
+  const triggers = [...new Set(found.map(({ trigger }) => trigger))]
+  const groups = triggers.map((trigger) => sortByClarity(found.filter((finding) => finding.trigger === trigger)))
+  const findings = groups.flat()
+  const sections = new Map<LocatedFinding, string[]>()
+  let length = 1 + findings.length + notes.length
+  for (const [clearest] of groups as [LocatedFinding][]) {
+    const section = formatFinding(clearest)
+    if (sections.size > 0 && length + section.length > maxLines) continue
+    sections.set(clearest, section)
+    length += section.length
+  }
+  const accept = findings.map((finding) => {
+    const entry = `  ${inspect(finding.name, { breakLength: Number.POSITIVE_INFINITY })},`
+    return sections.has(finding) ? entry : `${entry} // replay: '${encodeFinding(finding)}'`
+  })
   const lines = [
-    ...sections,
-    `If ${findings.length === 1 ? 'this' : 'a'} finding is intended, add its name to the option accept:`,
+    ...[...sections.values()].flat(),
+    sections.size < findings.length
+      ? 'To see the steps of another finding, replay it. If one is intended, add its name to the option accept:'
+      : `If ${findings.length === 1 ? 'this' : 'a'} finding is intended, add its name to the option accept:`,
     ...accept,
     ...notes.map((note) => `note: ${note}`),
   ]
@@ -66,6 +70,26 @@ export function outlineSearch(scenario: ObjectScenario, findings: readonly RaceF
     ...parts.map(([title, calls]) => `${title}: ${calls.map(formatScenarioCall).join(', ')}`),
     ...listFaults(scenario).map((fault) => `fault: ${fault}`),
     ...findings.map((finding) => `found earlier: ${finding.name}; replay: '${encodeFinding(finding)}'`),
+  ]
+}
+
+/** Prefers a symptom that concerns a call to one of the final state, then the fewest calls, and then the fewest steps. */
+function sortByClarity(findings: readonly LocatedFinding[]): LocatedFinding[] {
+  return sortBy(findings, [
+    ({ symptom: { mismatch, culprit } }) => mismatch !== undefined && (culprit?.call.id ?? 0) === 0,
+    ({ execution }) => execution.calls.length,
+    ({ execution }) => execution.log.length,
+  ])
+}
+
+function formatFinding(finding: LocatedFinding): string[] {
+  return [
+    `Race: ${finding.name}`,
+    '',
+    ...[...formatCalls(finding), '', ...explain(finding)].map((line) => `  ${line}`.trimEnd()),
+    ...(finding.execution.scenario.clients.length > 0 ? formatSteps(finding) : []),
+    `replay: '${encodeFinding(finding)}'`,
+    '',
   ]
 }
 
@@ -97,7 +121,7 @@ function formatCalls({ execution, symptom }: LocatedFinding): string[] {
 
 function formatRecord({ call, outcome }: CallRecord): string {
   if (outcome === undefined) return `${formatScenarioCall(call)} never finishes`
-  if (outcome.isError) return `${formatScenarioCall(call)} ${outcome.text}`
+  if (outcome.isError) return `${formatScenarioCall(call)} ${outcome.text || `throws ${thrownText(outcome.value)}`}`
   return `${formatScenarioCall(call)} → ${outcome.text || JSON.stringify(outcome.result)}`
 }
 
@@ -111,7 +135,7 @@ function explain({ execution, symptom: { mismatch, explanation, text }, closest,
       actual,
       expected: [stored = []],
     } = formatDifference(execution.outcome, [node.run.pattern])
-    const same = expected && closest?.calls.find(({ call }) => call.id === expected.call.id)
+    const same = expected && (closest?.calls.find(({ call }) => call.id === expected.call.id) ?? expected)
     const instead =
       culprit === undefined ? stored.join(', ') : same ? formatRecord(same) : `${formatScenarioCall(culprit.call)} still waits`
     lines.push(

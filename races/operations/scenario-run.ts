@@ -16,7 +16,7 @@ import { startTimer } from '../../runtime/real-time.ts'
 import type { SourceLocator } from '../scheduler/call-sites.ts'
 import { currentCall, runInContext } from '../scheduler/context.ts'
 import { everything } from '../scheduler/footprint.ts'
-import type { ManagedRun, PendingStep, Run, RunCall } from '../scheduler/run.ts'
+import type { ControlledInvocation, ManagedRun, PendingStep, Run, RunCall } from '../scheduler/run.ts'
 import { createOperationCall, describeStart } from '../scheduler/starts.ts'
 import type { RaceLogEntry, SchedulingStrategy } from '../scheduler/types.ts'
 import { adaptToDrivenRun, preferRunningCall } from '../search/strategies.ts'
@@ -63,6 +63,13 @@ export interface TimerEvent {
   readonly skippedMs: number
   /** The reason: a call waited for it, the strategy preferred it to a start or to running work, or `advanceClock` reached it. */
   readonly reason: 'awaited' | 'beforeStart' | 'beforeWork' | 'advanced'
+}
+
+/** An invocation of a `controlled` or `fallible` function. */
+interface Invocation extends ControlledInvocation {
+  readonly invokedAt: number
+  /** The moment at which the caller got the result, or `Infinity`. */
+  returnedAt: number
 }
 
 /** The limits after which an unfinished call counts as blocked. */
@@ -116,6 +123,7 @@ export class ScenarioRun {
   readonly run: ManagedRun
   /** The calls in the order of their starts. */
   readonly calls: CallRecord[] = []
+  readonly invocations: Invocation[] = []
   readonly timers: TimerEvent[] = []
   /** The failures that the invocations during the parallel part could have had. */
   readonly possibleFailures: CallbackFailure[] = []
@@ -151,6 +159,11 @@ export class ScenarioRun {
     this.run = run
     this.#settings = settings
     scenarioRuns.set(run, this)
+    run.onInvocation = (begun) => {
+      const invocation = { ...begun, invokedAt: this.tick(), returnedAt: Number.POSITIVE_INFINITY }
+      this.invocations.push(invocation)
+      return () => (invocation.returnedAt = this.tick())
+    }
   }
 
   /** Returns a new moment. */

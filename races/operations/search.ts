@@ -4,9 +4,12 @@
  * al., CAV 2023), with timers, I/O and faults.
  */
 import { clamp } from '../../core/collections.ts'
+import { thrownText, UserError } from '../../core/errors.ts'
 import { withPrintedProgress } from '../../core/progress.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { elapsedMs } from '../../runtime/real-time.ts'
+import { describeRefusedResult, LastingRefusalError } from '../oracle/lasting-refusals.ts'
+import { isMarkedConflict } from '../oracle/refusal.ts'
 import type { RaceFailure } from '../report.ts'
 import { runOutside } from '../scheduler/context.ts'
 import type { SchedulingStrategy } from '../scheduler/types.ts'
@@ -14,14 +17,22 @@ import { type FailureSearch, findFailure } from '../search/find-failure.ts'
 import { ReplayStrategy } from '../search/replay-string.ts'
 import { runExclusively } from '../search-queue.ts'
 import { OperationsCoverage } from './coverage.ts'
-import { ScenarioExecutor } from './executor.ts'
+import { type ScenarioExecution, ScenarioExecutor } from './executor.ts'
 import { FindingSet, isSameSymptom, listFaults, type RaceFinding } from './findings.ts'
 import { type FaultOffers, ScenarioGenerator } from './generator.ts'
+import { mergeSharingCalls } from './invocations.ts'
 import { type ScenarioFailure, ScenarioJudge } from './judge.ts'
-import { type GivenOperationsOptions, type OperationsPlan, type RaceOperationsResult, resolveOperationsOptions } from './options.ts'
+import {
+  type GivenOperationsOptions,
+  type OperationsPlan,
+  type RaceOperationsResult,
+  type ResolvedOperation,
+  resolveOperationsOptions,
+} from './options.ts'
 import { createCall, ObjectProfile } from './profile.ts'
 import { describeFindings, type LocatedFinding, outlineSearch } from './report.ts'
-import { createScenario, decodeReplay, encodeReplay, type ObjectScenario } from './scenario.ts'
+import { createScenario, decodeReplay, encodeReplay, formatScenarioCall, type ObjectScenario } from './scenario.ts'
+import type { CallRecord } from './scenario-run.ts'
 import { type ShrinkCandidate, shrinkFailure } from './shrink.ts'
 import type { Symptom } from './symptoms.ts'
 
@@ -34,11 +45,12 @@ const defaultWork = { base: 12_000, perOperation: 2000 } as const
 const runsPerScenario = {
   basic: { least: 60, perStep: 1, most: 100 },
   basicWithFault: { least: 20, perStep: 1, most: 60 },
+  overtaking: { least: 4, perStep: 0, most: 4 },
   larger: { least: 14, perStep: 0.5, most: 40 },
   shrunk: { least: 60, perStep: 2, most: 150 },
   loneAbort: { least: 80, perStep: 25, most: 250 },
 } as const
-/** The most schedules with one context switch that are added for two clients in a basic or a shrunk scenario. */
+/** The most schedules with one context switch that are added for two clients in a basic, overtaking or shrunk scenario. */
 const maxSingleSwitches = 150
 type SearchDepth = keyof typeof runsPerScenario
 type RunLimits = Pick<FailureSearch<ScenarioFailure>, 'maxRuns' | 'maxSingleSwitches'>
@@ -50,8 +62,10 @@ interface SearchTurn {
 }
 /** The number of variants of one scenario that have a fault. */
 const variantsPerScenario = { basic: 6, larger: 2 } as const
-/** The numbers of unaccepted triggers and findings at which the search ends. */
-const maxReported = { triggers: 6, findings: 20 } as const
+/** The share of the budget after which no further scenario of a usual shape begins, for each of the two kinds. */
+const shapeShare = 1 / 6
+/** The number of triggers with unaccepted findings at which the search ends. */
+const maxTriggers = 6
 /** The number of failures that are examined in one scenario. */
 const maxFailuresPerScenario = 12
 
@@ -83,9 +97,13 @@ class OperationsSearch {
   readonly #deadlineMs: number
   /** The number of searches of the same clients and faults so far. An object with few operations repeats them, and gets deeper searches. */
   readonly #repetitions: Map<string, number> = new Map()
+  /** The notes of a report about the errors that have cut the search short. */
+  readonly #interruptions: Set<string> = new Set()
   /** The number of turns taken so far. */
   #turns: number = 0
-  /** The value of the executor's `work` at which the search ends. */
+  /** The work of confirming and shrinking so far. */
+  #freeWork: number = 0
+  /** The value of `#spentWork` at which the search ends. */
   #maxWork: number = Number.POSITIVE_INFINITY
 
   constructor(plan: OperationsPlan, executor: ScenarioExecutor) {
@@ -104,17 +122,29 @@ class OperationsSearch {
   ): Promise<RaceOperationsResult | RaceFailure> {
     this.#executor.watchdog.describe(['The operations were running one at a time.'])
     // The first run opens connections, loads modules, and shows which I/O the object has.
-    const prefix = this.#plan.operations.map((operation) => createCall(operation))
-    await this.#executor.runScenario(createScenario({ prefix }), new ReplayStrategy(''))
+    const sequence = createScenario({ prefix: this.#plan.operations.map((operation) => createCall(operation)) })
+    await this.#executor.runScenario(sequence, new ReplayStrategy(''))
     this.#executor.resetDate()
+    const early = await this.#executor.runScenario(sequence, new ReplayStrategy(''))
     await this.#profile.learn()
-    await (replay === undefined ? this.#searchAll() : this.#replay(replay.scenario, replay.schedule))
+    await (replay === undefined ? this.#searchAll() : this.#replay(replay.scenario, replay.schedule)).catch((error: unknown) =>
+      this.#noteInterruption('finish', error),
+    )
     const located: LocatedFinding[] = []
-    for (const finding of this.#findings.unaccepted) located.push(await this.#locate(finding))
+    for (const finding of this.#findings.unaccepted)
+      try {
+        located.push(await this.#locate(finding))
+      } catch (error) {
+        this.#noteInterruption('repeat a run to locate its steps', error)
+        located.push({ ...finding, closest: undefined, hasRecurred: true })
+      }
+    if (located.length === 0 && replay === undefined) await this.#requireSameSuccesses(early)
     if (located.length === 0) return this.#coverage.conclude(this.#executor, this.#judge, this.#findings)
     const rest = this.#hasEnoughFindings() ? ['The search stopped at these findings, so there may be more.'] : []
     return describeFindings(located, [
       ...rest,
+      ...[...this.#findings.crowded.keys()].map((trigger) => `There may be more findings that involve ${trigger}.`),
+      ...this.#interruptions,
       ...(this.#plan.seed === 1 ? [] : [`The seed was ${this.#plan.seed}; a replay needs it too.`]),
       ...this.#coverage.listGaps(),
     ])
@@ -123,16 +153,24 @@ class OperationsSearch {
   async #searchAll(): Promise<void> {
     const { schedules, operations } = this.#plan
     const basic = this.#generator.listBasic()
-    for (const scenario of basic) await this.#searchWithFaults(scenario, 'basic')
+    const timed: ResolvedOperation[] = []
+    for (const scenario of basic) {
+      const { hasTimer } = await this.#searchWithFaults(scenario, 'basic')
+      const calls = scenario.clients.flat()
+      if (hasTimer && calls.length === 1) timed.push(...calls.map(({ operation }) => operation))
+    }
     const searched = new Set(basic.map((scenario) => encodeReplay(scenario)))
     // These pairs take no turn, so they only add finds: later scenarios get the same schedules with or without them.
     for (const [seed, scenario] of this.#generator.listBarePairs().entries())
       if (!searched.has(encodeReplay(scenario))) await this.#searchScenario(scenario, 'basic', { seed, repetition: 1 })
     const hasAllPairs = !this.#isOver()
-    if (schedules === undefined) this.#maxWork = this.#executor.work + defaultWork.base + defaultWork.perOperation * operations.length
-    const halfwayWork = (this.#executor.work + this.#maxWork) / 2
+    const budget = defaultWork.base + defaultWork.perOperation * operations.length
+    if (schedules === undefined) this.#maxWork = this.#spentWork + budget
+    const halfwayWork = this.#executor.work + (this.#maxWork - this.#spentWork) / 2
     for (const scenario of this.#generator.listContended())
       if (this.#executor.work < halfwayWork) await this.#searchWithFaults(scenario, 'basic')
+    await this.#searchShapes(this.#generator.listOvertakings(), 'overtaking', shapeShare * budget)
+    await this.#searchShapes(this.#generator.listAbandonments(timed), 'basic', shapeShare * budget)
     for (const scenario of this.#generator.generateLarger()) {
       if (this.#isOver()) break
       await this.#searchWithFaults(scenario, 'larger')
@@ -143,7 +181,14 @@ class OperationsSearch {
       this.#coverage.assumptions.add('The search stopped early; raise timeMs.')
   }
 
-  async #searchWithFaults(scenario: ObjectScenario, stage: 'basic' | 'larger'): Promise<void> {
+  /** Searches scenarios until they have taken `maxWork` from the budget. Like the bare pairs, they take no turn. */
+  async #searchShapes(scenarios: readonly ObjectScenario[], depth: SearchDepth, maxWork: number): Promise<void> {
+    const end = this.#spentWork + maxWork
+    for (const [seed, scenario] of scenarios.entries())
+      if (this.#spentWork < end) await this.#searchScenario(scenario, depth, { seed, repetition: 1 })
+  }
+
+  async #searchWithFaults(scenario: ObjectScenario, stage: 'basic' | 'larger'): Promise<FaultOffers> {
     this.#executor.resetDate()
     const offers = await this.#searchScenario(scenario, stage)
     for (const variant of this.#generator.addFaults(scenario, offers, variantsPerScenario[stage])) {
@@ -151,6 +196,7 @@ class OperationsSearch {
       const isLoneAbort = first?.isAborted && second === undefined && listFaults(variant).length === 1
       await this.#searchScenario(variant, isLoneAbort ? 'loneAbort' : stage === 'basic' ? 'basicWithFault' : stage)
     }
+    return offers
   }
 
   #takeTurn(scenario: ObjectScenario): SearchTurn {
@@ -174,21 +220,77 @@ class OperationsSearch {
       this.#reportProgress()
       offers.failures.push(...execution.steps.possibleFailures)
       offers.hasTimer ||= execution.steps.hasWithheldTimer
-      return this.#judge.findFailure(execution, (symptom) => !examined.has(symptom.text) && !this.#findings.explains(scenario, symptom))
+      return this.#findNewFailure(execution, (symptom) => !examined.has(symptom.text) && !this.#findings.explains(scenario, symptom))
     }
     for (let failures = 0; failures < maxFailuresPerScenario; failures++) {
       const failure = await this.#searchSchedules(attempt, this.#countRuns(scenario, depth, repetition), seed, () => this.#isOver())
       if (failure === null) break
       const { work } = this.#executor
-      if (!(await this.#judge.confirm(failure))) continue
+      if (!(await this.#examine(failure, true))) continue
       examined.add(failure.symptom.text)
-      this.#findings.add(
-        await shrinkFailure(failure, (candidate, current) => this.#reproduce(candidate, current)),
-        this.#coverage.schedules,
-      )
-      this.#maxWork += this.#executor.work - work
+      this.#freeWork += this.#executor.work - work
     }
     return offers
+  }
+
+  /** Confirms a failure and records it, or returns `false`. An error leaves it recorded as far as it has been shrunk, and is rethrown. */
+  async #examine(failure: ScenarioFailure, shrinks: boolean): Promise<boolean> {
+    let confirmed: ScenarioFailure | undefined
+    try {
+      if (!(await this.#judge.confirm(failure))) return false
+      confirmed = failure
+      if (shrinks)
+        confirmed = await shrinkFailure(failure, async (candidate, current) => {
+          const simpler = await this.#reproduce(candidate, current)
+          confirmed = simpler ?? current
+          return simpler
+        })
+      this.#findings.add(confirmed, this.#coverage.schedules, await this.#findSharedFunction(confirmed))
+      return true
+    } catch (error) {
+      // A mistake in the test, such as state that `setup` does not reset, may be the cause of an unconfirmed failure.
+      if (confirmed !== undefined || !(error instanceof UserError)) this.#findings.add(confirmed ?? failure, this.#coverage.schedules)
+      throw error
+    }
+  }
+
+  /** Like the judge's `findFailure`, but passes a run whose calls only share an invocation of a function that already has that finding. */
+  async #findNewFailure(execution: ScenarioExecution, isWanted: (symptom: Symptom) => boolean): Promise<ScenarioFailure | null> {
+    const { sharedFunctions } = this.#findings
+    const failure = await this.#judge.findFailure(execution, isWanted)
+    const shared = failure === null || sharedFunctions.size === 0 ? undefined : await this.#findSharedFunction(failure)
+    return shared !== undefined && sharedFunctions.has(shared) ? null : failure
+  }
+
+  /** Returns the name of a function if an order explains a failed run once the calls that have shared its invocation count as one. */
+  async #findSharedFunction({ execution, symptom: { mismatch } }: ScenarioFailure): Promise<string | undefined> {
+    const sharing = mismatch && mergeSharingCalls(execution, mismatch.node.run.execution, this.#profile)
+    const remaining = sharing && (await this.#judge.findFailure(sharing.merged, (symptom) => symptom.mismatch !== undefined))
+    return remaining === null ? sharing?.name : undefined
+  }
+
+  /** Keeps an error for the report, or rethrows it if there is no finding to report. */
+  #noteInterruption(work: string, error: unknown): void {
+    if (this.#plan.signal?.aborted || this.#findings.unaccepted.length === 0) throw error
+    this.#interruptions.add(`The search could not ${work}: ${thrownText(error).replace(/^checkRaces: /, '')}`)
+  }
+
+  /**
+   * Repeats an early sequential run. If state that outlasts `setup` refuses its calls by now, it has refused the sequential orders too, which have
+   * then explained every run.
+   * @throws LastingRefusalError if a call that succeeded then is refused three times in a row
+   */
+  async #requireSameSuccesses({ scenario, calls }: ScenarioExecution): Promise<void> {
+    const describeRefusal = ({ outcome }: CallRecord): string | undefined =>
+      outcome && describeRefusedResult(outcome, isMarkedConflict(outcome.value, this.#plan))
+    const succeeded = calls.filter((record) => record.call.id > 0 && record.outcome && !describeRefusal(record)).map(({ call }) => call.id)
+    for (let runs = 1; ; runs++) {
+      const again = await this.#executor.runScenario(scenario, new ReplayStrategy(''))
+      const refused = again.calls.find((record) => succeeded.includes(record.call.id) && describeRefusal(record))
+      if (refused === undefined) return
+      const order = scenario.prefix.slice(0, refused.call.id).map(formatScenarioCall)
+      if (runs === 3) throw new LastingRefusalError(refused.call.operation.name, order, describeRefusal(refused) as string)
+    }
   }
 
   #countRuns({ clients }: ObjectScenario, depth: SearchDepth, repetition = 1): RunLimits {
@@ -196,7 +298,7 @@ class OperationsSearch {
     const steps = clients.flat().reduce((sum, { operation }) => sum + this.#profile.of(operation).steps, 0)
     // Most runs of a short scenario start a call between two microtasks, which rarely matters before a request to a server.
     const maxRuns = repetition * clamp(Math.ceil(perStep * steps), this.#executor.usesServers ? Math.min(least, 25) : least, most)
-    return clients.length === 2 && (depth === 'basic' || depth === 'shrunk') ? { maxRuns, maxSingleSwitches } : { maxRuns }
+    return clients.length === 2 && ['basic', 'overtaking', 'shrunk'].includes(depth) ? { maxRuns, maxSingleSwitches } : { maxRuns }
   }
 
   async #searchSchedules(
@@ -213,7 +315,7 @@ class OperationsSearch {
   async #reproduce({ scenario, needsSearch }: ShrinkCandidate, { execution, symptom }: ScenarioFailure): Promise<ScenarioFailure | null> {
     const isWanted = (other: Symptom): boolean => isSameSymptom(execution.scenario, symptom, scenario, other)
     const attempt = async (strategy: SchedulingStrategy): Promise<ScenarioFailure | null> =>
-      this.#judge.findFailure(await this.#executor.runScenario(scenario, strategy), isWanted)
+      this.#findNewFailure(await this.#executor.runScenario(scenario, strategy), isWanted)
     // A failure that is half shrunk has another name, which `accept` would not match.
     const isOver = (): boolean => this.#plan.accept === undefined && this.#isLate()
     if (isOver()) return null
@@ -231,9 +333,9 @@ class OperationsSearch {
       if (failures === 0) this.#coverage.addExecution(execution)
       if (execution.schedule !== schedule || execution.steps.injectedFailures.length < scenario.failures.length)
         this.#coverage.assumptions.add('The replay string does not fit this code, so a similar schedule was run.')
-      const failure = await this.#judge.findFailure(execution, (symptom) => !this.#findings.explains(scenario, symptom))
+      const failure = await this.#findNewFailure(execution, (symptom) => !this.#findings.explains(scenario, symptom))
       if (failure === null) return
-      if (await this.#judge.confirm(failure)) this.#findings.add(failure, 1)
+      await this.#examine(failure, false)
     }
   }
 
@@ -260,9 +362,13 @@ class OperationsSearch {
     this.#plan.onProgress?.(`${plural(this.#coverage.schedules, 'schedule')}${latest === undefined ? '' : `; found ${latest.name}`}`)
   }
 
+  get #spentWork(): number {
+    return this.#executor.work - this.#freeWork
+  }
+
   #isOver(): boolean {
     const { schedules = Number.POSITIVE_INFINITY } = this.#plan
-    return this.#executor.work >= this.#maxWork || this.#coverage.schedules >= schedules || this.#isLate() || this.#hasEnoughFindings()
+    return this.#spentWork >= this.#maxWork || this.#coverage.schedules >= schedules || this.#isLate() || this.#hasEnoughFindings()
   }
 
   #isLate(): boolean {
@@ -270,7 +376,6 @@ class OperationsSearch {
   }
 
   #hasEnoughFindings(): boolean {
-    const { unaccepted } = this.#findings
-    return unaccepted.length >= maxReported.findings || new Set(unaccepted.map(({ trigger }) => trigger)).size >= maxReported.triggers
+    return new Set(this.#findings.unaccepted.map(({ trigger }) => trigger)).size >= maxTriggers
   }
 }

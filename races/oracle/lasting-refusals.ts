@@ -4,9 +4,11 @@
  */
 import { thrownText, UserError } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
+import type { Json } from '../../core/json.ts'
 import { isRefusalValue } from '../../core/refusal.ts'
 import { clip, visible } from '../../core/text/text.ts'
 import type { RaceExecution } from '../executor.ts'
+import type { RaceLogEntry } from '../scheduler/types.ts'
 import { isRejection, listStatuses } from './refusal.ts'
 
 /** Ends a search in which a call no longer succeeds without concurrency. */
@@ -30,15 +32,27 @@ export class LastingRefusalError extends UserError {
 /** Returns a noun phrase for the way in which a call was refused or has failed, or `undefined` if it has succeeded. */
 export function describeRefusal({ run, outcome, conflicts }: RaceExecution, name: string): string | undefined {
   const { isError = false, value } = run.calls.find((call) => call.name === name)?.outcome ?? {}
+  const log = run.log.filter(({ call }) => call === name)
+  return describeRefusedResult({ isError, value, result: outcome.results[name] }, conflicts.includes(name), log)
+}
+
+/**
+ * Like `describeRefusal`, for the outcome of any call.
+ * @param log the steps of the call
+ */
+export function describeRefusedResult(
+  { isError, value, result }: { readonly isError: boolean; readonly value: unknown; readonly result: Json | undefined },
+  isConflict: boolean,
+  log: readonly RaceLogEntry[] = [],
+): string | undefined {
   const status = listStatuses(value).find((code) => code >= 400)
   if (status !== undefined) return `status ${status}`
   // A call may discard its response.
-  if (run.log.some(({ call, text, result }) => call === name && result === '429' && /^(response to )?[A-Z]+ \S*\//.test(text)))
-    return 'status 429'
+  if (log.some((entry) => entry.result === '429' && /^(response to )?[A-Z]+ \S*\//.test(entry.text))) return 'status 429'
   // The digits of a message may count down.
   if (isError) return `the error "${visible(clip(thrownText(value), 120)).replace(/\d{4,}|\d+(?= ?(ms|s|sec|min))/g, '…')}"`
-  if (conflicts.includes(name)) return 'a busy reply'
-  return value === false || isRefusalValue(value) || isRejection(outcome.results[name]) ? 'an unsuccessful result' : undefined
+  if (isConflict) return 'a busy reply'
+  return value === false || isRefusalValue(value) || isRejection(result) ? 'an unsuccessful result' : undefined
 }
 
 /** The record of which calls succeed in which serial orders. */

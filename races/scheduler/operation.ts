@@ -39,6 +39,8 @@ export interface OperationSpec<T> {
   readonly isRelease?: boolean
   /** Returns, after `send`, whether the connection would still be usable if the reply were lost. By default it would. */
   readonly canLoseReply?: () => boolean
+  /** Called just before the call receives the result. */
+  readonly onReply?: (() => void) | undefined
 }
 
 export interface OperationControl {
@@ -135,6 +137,7 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
           return
         }
         if (run.log.at(-1) !== entry && !run.settings.areCallsSeparate && !call.hasCrashed) run.recordReply(call, 'gets', first)
+        spec.onReply?.()
         settle()
       }
       run.addStep(call, { id: `${id}.reply`, kind: 'reply', connection, label, footprint: () => run.memoryOf(call), fire })

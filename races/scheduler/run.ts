@@ -154,6 +154,14 @@ export type OperationTarget = 'server' | 'handler' | 'other'
 /** A run as adapters see it: they read its state, schedule steps, and record what happened. */
 export interface Run extends RunState, RunScheduler, RunRecorder {}
 
+/** An invocation of a `controlled` function. */
+export interface ControlledInvocation {
+  readonly owner: RunCall
+  readonly name: string
+  readonly args: readonly unknown[]
+  readonly isEffect: boolean
+}
+
 /** The current state of a run. */
 interface RunState {
   readonly settings: RunSettings
@@ -272,6 +280,8 @@ interface RunScheduler {
 
 /** The methods that record what happened, for the verdict and the report. */
 interface RunRecorder {
+  /** Observes the start of an invocation, and returns the function that observes its return. */
+  onInvocation?: (invocation: ControlledInvocation) => () => void
   /** Appends a line to the log, and returns it so that the caller can add the result. */
   record(call: RunCall, text: string, location?: string): RaceLogEntry
   /** Inserts a line into the log before `entry`. */

@@ -1,0 +1,159 @@
+import { describe, expect, it } from 'vitest'
+import { checkRaces, controlled, fallible, uniqueNumber } from '../../api/races.ts'
+import { silenceWarnings } from '../oracle/testing/warnings.ts'
+import { expectRace, listFindings } from './testing/objects.ts'
+
+silenceWarnings()
+const wait = controlled(async () => {}, 'wait')
+
+describe('calls that share an invocation', () => {
+  const shared = 'overlapping calls share one invocation of issue'
+  const issue = fallible(async (server: Refresher) => ++server.issued, 'issue')
+
+  class Refresher {
+    issued = 0
+    token = 0
+    pending: Promise<number> | undefined
+
+    refresh(): Promise<number> {
+      this.pending ??= issue(this)
+        .then((token) => (this.token = token))
+        .finally(() => (this.pending = undefined))
+      return this.pending
+    }
+  }
+
+  const refresher = {
+    setup: () => new Refresher(),
+    operations: { refresh: (one: Refresher) => one.refresh(), renew: async (one: Refresher) => void (await one.refresh()) },
+    observe: ({ token }: Refresher) => token,
+  }
+
+  it('are one finding, which replays and which one entry accepts', async () => {
+    const { findings, replay } = await expectRace(refresher)
+    expect(findings.map(({ name }) => name)).toEqual([shared])
+    expect(await listFindings({ ...refresher, replay })).toEqual([shared])
+    expect(await checkRaces({ ...refresher, accept: [shared] })).toMatchObject({ accepted: [shared], warnings: [] })
+  })
+
+  it('are accepted by the names that they had in 0.5.0', async () => {
+    const operations = { refresh: refresher.operations.refresh }
+    const accept = ['refresh | refresh: refresh returns too little', 'refresh | refresh: observe returns too little']
+    expect(await checkRaces({ ...refresher, operations, accept, schedules: 300 })).toMatchObject({ accepted: accept, warnings: [] })
+    expect(await listFindings({ ...refresher, operations, accept: accept.slice(0, 1) })).toEqual([shared])
+  })
+
+  it('fail if they get the same ID', async () => {
+    expect(await listFindings({ setup: refresher.setup, operations: { nextId: (ids) => ids.refresh() } })).toEqual([shared])
+  })
+
+  it('do not hide, once accepted, that a call gets a revoked token', async () => {
+    const issueToken = controlled(async (one: Refresher) => ++one.issued, 'issue')
+    const findings = await listFindings({
+      setup: refresher.setup,
+      operations: {
+        refresh: (one) => (one.pending ??= issueToken(one).finally(() => (one.pending = undefined))),
+        revoke: (one) => void one.issued++,
+      },
+      accept: [shared],
+    })
+    expect(findings).toEqual(['refresh | revoke: refresh returns too little'])
+  })
+
+  it('do not hide a call that joins an outdated invocation', async () => {
+    const read = controlled(async (one: Refresher) => one.issued, 'read')
+    const findings = await listFindings({
+      setup: refresher.setup,
+      operations: {
+        get: (one) => (one.pending ??= read(one).finally(() => (one.pending = undefined))),
+        update: (one) => void one.issued++,
+      },
+    })
+    expect(findings).toEqual(['get | update: get returns too little'])
+  })
+})
+
+describe('a duplicate load', () => {
+  const memoize = (load: (key: string) => Promise<string>) => ({
+    setup: () => new Map<string, string>(),
+    operations: {
+      get: [['a', 'b'], async (values: Map<string, string>, key: string) => values.get(key) ?? values.set(key, await load(key)).get(key)],
+    } as const,
+    schedules: 100,
+  })
+  const load = async (key: string) => key
+
+  it('is a finding if the fallible loader is an effect', async () => {
+    expect(await listFindings(memoize(fallible(load, 'load', { effect: true })))).toEqual(['get | get: effect load differs at the end'])
+    expect(await listFindings(memoize(fallible(load, 'load', { effect: true, idempotencyKey: (key) => key })))).toEqual([])
+    expect(() => fallible(load, 'load', { idempotencyKey: (key) => key })).toThrow('fallible: idempotencyKey')
+  })
+
+  it('is otherwise named by a pass, unless sequential calls repeat it too', async () => {
+    const note = expect.stringContaining('load may run twice at once')
+    const loader = fallible(load, 'load')
+    expect((await checkRaces(memoize(loader))).untested).toContainEqual(note)
+    expect((await checkRaces({ setup: () => {}, operations: { get: () => loader('a') }, schedules: 50 })).untested).not.toContainEqual(note)
+  })
+})
+
+it.each([1, 2, 3])('finds that the older of two replies is applied last, with seed %i', async (seed) => {
+  type Flags = { remote: number; local: number }
+  const fetchFlags = controlled(async (flags: Flags) => flags.remote, 'fetchFlags')
+  const findings = await listFindings({
+    seed,
+    setup: (): Flags => ({ remote: 0, local: 0 }),
+    operations: {
+      get: (flags) => flags.local,
+      refresh: async (flags) => void Object.assign(flags, { local: await fetchFlags(flags) }),
+      publish: [uniqueNumber, (flags, value) => void Object.assign(flags, { remote: value })],
+    },
+  })
+  expect(findings).toContainEqual(expect.stringMatching(/^publish \| refresh: get returns/))
+})
+
+it('searches on after many symptoms of one trigger, and gives each a line', async () => {
+  const fields = Array.from({ length: 22 }, (_, index) => `field${String.fromCharCode(65 + index)}`)
+  const increment = (names: readonly string[]) => async (counts: Record<string, number>) => {
+    const before = { ...counts }
+    await wait()
+    for (const name of names) counts[name] = (before[name] ?? 0) + 1
+  }
+  const { findings, message } = await expectRace({
+    setup: (): Record<string, number> => ({}),
+    operations: { first: increment(fields), second: increment(['other']) },
+    observe: (counts) => counts,
+    schedules: 1000,
+  })
+  expect(findings.map(({ name }) => name)).toContain('second | second: observe returns a wrong other')
+  expect(message.match(/^Race: /gm)).toHaveLength(1)
+  for (const { name, replay } of findings.slice(1)) expect(message).toContain(`\n  '${name}', // replay: '${replay}'\n`)
+  expect(message).toContain('There may be more findings that involve first | first.')
+})
+
+describe('state that outlasts setup', () => {
+  it.each([
+    ['status 429', () => ({ status: 429 })],
+    ['the error "limited"', () => Promise.reject(new Error('limited'))],
+  ])('is an error if it comes to refuse all calls with %s', async (refusal, refuse) => {
+    let requests = 0
+    const setup = () => ({ isLimited: ++requests > 6 })
+    const get = async ({ isLimited }: { isLimited: boolean }) => (isLimited ? refuse() : wait().then(() => ({ status: 200 })))
+    await expect(listFindings({ setup, operations: { get }, schedules: 50 })).rejects.toThrow(`is now refused with ${refusal}`)
+  })
+
+  it.each([1, 3, 6, 12])('does not hide a finding if it breaks setup %i runs after the race', async (runs) => {
+    let remaining = Number.POSITIVE_INFINITY
+    const setup = () => {
+      if (--remaining < 0) throw new Error('out of connections')
+      return { holders: 0 }
+    }
+    const hold = async (lock: { holders: number }) => {
+      if (++lock.holders > 1) remaining = Math.min(remaining, runs)
+      await wait()
+      expect(lock.holders--, 'held twice').toBe(1)
+    }
+    const { message } = await expectRace({ setup, operations: { hold } })
+    expect(message).toMatch(/^Race: hold \| hold: hold throws "held twice.*could not finish: out of connections/s)
+  })
+})
