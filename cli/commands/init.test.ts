@@ -31,6 +31,13 @@ describe('counterpoint init', () => {
     expect(statuses).toEqual([0, 1])
   })
 
+  it.each(['bun.lock', 'bun.lockb'])('advises bun add in a project with %s', async (lock) => {
+    const { status, stdout } = await runCli(['init'], { cwd: createProject({ 'package.json': {}, [lock]: '' }) })
+    expect(status).toBe(0)
+    expect(stdout).toContain('\n  bun add --dev ')
+    expect(stdout).not.toContain('npm install')
+  })
+
   it.each([
     [{}, 'node --test first-model.test.mjs', "import model from './first-model.mjs'"],
     [dependingOn('typescript'), 'node --import tsx --test first-model.test.ts', "import { test } from 'node:test'"],
