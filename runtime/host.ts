@@ -28,13 +28,16 @@ export function probeHost(): HostCapabilities {
   if (capabilities !== undefined) return capabilities
   const types = new Set<string>()
   const hook = createHook({ init: (_id, type) => void types.add(type) }).enable()
-  void Promise.resolve()
+  void createPromise()
   new MessageChannel().port1.close()
   hook.disable()
   const hasAsyncHooks = types.has('PROMISE') && types.has('MESSAGEPORT')
   capabilities = { hasAsyncHooks, hasMicrotaskHook: hasAsyncHooks || hasPromiseHooks(), updatesImports: hasAsyncHooks || updatesImports() }
   return capabilities
 }
+
+/** Creates a native promise, even if a test has replaced the global `Promise` with a library's. */
+async function createPromise(): Promise<void> {}
 
 function updatesImports(): boolean {
   const original = os.uptime
@@ -52,7 +55,7 @@ function hasPromiseHooks(): boolean {
     const stop = v8.promiseHooks.onInit(() => {
       isCalled = true
     })
-    void Promise.resolve()
+    void createPromise()
     stop()
   } catch {
     // Bun throws because the function is not implemented.
