@@ -163,4 +163,5 @@ it('ends a schedule although two intervals could keep overtaking their own work'
   const count = controlled(async (store: Store) => void store.count++, 'count')
   const result = await checkRaces({ setup, calls: { a: count, b: count }, check: (store) => store.count === 2, schedules: 20 })
   expect(result.samples).toBeGreaterThanOrEqual(20)
+  expect(result.notes.join()).toContain('ahead of pending work at most 10 times')
 })

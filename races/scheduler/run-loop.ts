@@ -136,7 +136,10 @@ export class RunLoop {
     if (isSerial) return this.#listEnabledSerially(ready, timer)
     if (timer === undefined) return ready
     // Intervals that kept overtaking their own work would never let the run end.
-    if (ready.length > 0 && this.#overtakes >= backgroundLimits.overtakes && this.#isLatePoll(timer)) return ready
+    if (ready.length > 0 && this.#overtakes >= backgroundLimits.overtakes && this.#isLatePoll(timer)) {
+      run.addNote(`After the calls, background timers fired ahead of pending work at most ${backgroundLimits.overtakes} times.`)
+      return ready
+    }
     // The steps of separate calls commute, so the order in which they set timers for one moment must not decide which fires first.
     const tied = timers.filter(({ dueMs }) => dueMs === timer.dueMs)
     const earliest = areCallsSeparate ? sortSteps(uniqBy(tied, ({ call }) => call)) : [timer]
