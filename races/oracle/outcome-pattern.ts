@@ -219,6 +219,8 @@ export class RaceOutcomePattern {
     if (entries.every(isExact) && fixtures.every(isStable)) return createLiteral(value)
     // Without an old version to match, only the values that `setup` repeats say which row was updated.
     if (origin === undefined) for (const fixture of fixtures.filter(isStable)) fixture.isKept = false
+    // Any ID fits a hole, but a column that gets a new one must not keep the old one.
+    const renewed = members.filter(({ name, isKept, place }) => before !== undefined && !isKept && this.#hasUniqueId(value[name], place))
     if (!members.every(({ key }) => isExact(key)))
       return {
         match: (other, clock, conditions) => isJsonObject(other) && matchUnordered(entries, Object.entries(other), clock, conditions),
@@ -231,8 +233,15 @@ export class RaceOutcomePattern {
             (isKept && keeps(other, name)) || (Object.hasOwn(other, name) && member.match(other[name] as Json, clock, conditions)),
         ) &&
         listMembers(other).length === members.length &&
+        !renewed.some(({ name }) => keeps(other, name)) &&
         (origin?.match(other[beforeKey] ?? null, clock, conditions) ?? true),
     }
+  }
+
+  /** Returns whether a value contains a generated ID that is not from a sequence, and is too long to recur by chance. */
+  #hasUniqueId(value: Json | undefined, place: Place): boolean {
+    const isUnique = ({ kind, text }: TextHole): boolean => kind === 'id' && text.length >= minUniqueIdLength && /\D/.test(text)
+    return typeof value === 'string' && this.#split(value, place).some((part) => typeof part !== 'string' && isUnique(part))
   }
 
   #compileEntry(name: string, value: Json, parent: Place): Record<'key' | 'member' | 'entry', ValuePattern> & { readonly place: Place } {

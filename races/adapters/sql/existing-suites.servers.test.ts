@@ -212,6 +212,19 @@ for (const { name, skipNote, start, connect, serial } of clients)
       expect(await checkRaces({ setup, calls: { clear, add: () => add(2) } })).toMatchObject({ exhausted: true, warnings: [] })
     })
 
+    it('sees that a call writes back the random token that another has replaced', async () => {
+      async function setup(): Promise<void> {
+        await query("delete from users where id = 'u0'")
+        await query(`insert into users (id, name, credits) values ('u0', '${randomUUID()}', 1)`)
+      }
+      const update = async (columns: string) => void (await query(`update users set ${columns} where id = 'u0'`))
+      const rotate = () => update(`name = '${randomUUID()}'`)
+      const save = async () => update(`credits = 0, name = '${(await query("select name from users where id = 'u0'"))[0]?.['name']}'`)
+      expect((await raceOf(checkRaces({ setup, calls: { rotate, save } }))).message).toMatch(/this schedule: table users/)
+      const calls = { rotate, save: () => update('credits = 0') }
+      expect(await checkRaces({ setup, calls })).toMatchObject({ exhausted: true, warnings: [] })
+    })
+
     it('sees which new row is deleted', async () => {
       const remove = async (user: string) => void (await query(`delete from users where ${user}`))
       expect(await checkRaces({ setup: () => createUser(), calls: twice(remove) })).toMatchObject({ exhausted: true, warnings: [] })
