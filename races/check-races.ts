@@ -119,11 +119,16 @@ class RaceSearch {
     }
   }
 
-  /** Returns the failure whose confirmation an error has interrupted, unless that error shows the test to be at fault. */
+  /** Returns the failure whose confirmation an error has interrupted, unless the cause of that error may explain the failure too. */
   #findUnconfirmed(error: unknown): FoundFailure | undefined {
     const execution = this.#judged
     if (execution === undefined) return undefined
-    if (error instanceof LastingRefusalError ? error.affects(execution) : error instanceof UserError) return undefined
+    // A limiter or an outage that makes `setup` throw may also have refused a call.
+    const mayBeFalse =
+      error instanceof LastingRefusalError
+        ? error.affects(execution)
+        : error instanceof UserError || this.#oracle.hasUnusualRefusal(execution)
+    if (mayBeFalse) return undefined
     const problem = this.#oracle.peekDifference(execution)
     return problem === null ? undefined : { execution, problem, schedules: this.#schedules + 1 }
   }

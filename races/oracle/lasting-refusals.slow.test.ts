@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { PGlite } from '@electric-sql/pglite'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { checkRaces, controlled, RaceError } from '../../api/races.ts'
 import { seeded } from '../../core/random.ts'
@@ -57,6 +58,16 @@ describe.each(refusals)('behind a limiter that refuses with %s', (_, refuse) => 
     }
   })
 
+  it.each(judges)('does not blame correct calls with %s if the limiter refuses setup too', async (_, judge) => {
+    for (let limit = 10; limit < 45; limit++) {
+      let requests = 0
+      const call = (post: Post) => (++requests > limit ? refuse() : like(post, true))
+      const logIn = () => (++requests > limit ? Promise.reject(new Error('expected 201, got 429')) : setup())
+      const search = checkRaces({ setup: logIn, calls: { ann: call, bob: call }, ...judge })
+      await expect(search, `limit ${limit}`).rejects.toThrow(/^expected 201, got 429/)
+    }
+  })
+
   it.each([1, 6])('notices a limit of %i on the second call alone', async (limit) => {
     expect(String((await search(limit, true, { check: () => true }, ['bob'])).outcome)).toMatch(/bob succeeded at first/)
   })
@@ -78,6 +89,59 @@ it('passes a call that is refused once by chance', async () => {
     exhausted: true,
     warnings: [],
   })
+})
+
+it('passes calls that may pick the same random seat', async () => {
+  const random = seeded(1)
+  async function book(seats: Set<number>) {
+    const seat = random(2)
+    await step()
+    return !seats.has(seat) && seats.add(seat).has(seat)
+  }
+  for (let i = 0; i < 100; i++)
+    await checkRaces({ setup: () => new Set<number>(), calls: { ann: book, bob: book }, check: (seats) => seats.size > 0, schedules: 1 })
+})
+
+it('notices a limiter that still admits the first call of each run', async () => {
+  let runs = 0
+  const call = (post: Post) => (runs > 2 && post.likes > 0 ? { status: 429 } : like(post, true))
+  const search = checkRaces({ setup: () => ({ likes: 0, run: runs++ }), calls: { ann: call, bob: call }, observe: ({ likes }) => likes })
+  await expect(search).rejects.toThrow(stopped)
+})
+
+it('passes a call whose deadline is missed only in the serial runs with a slower clock', async () => {
+  async function call(post: Post) {
+    const deadline = Date.now() + 4
+    await step()
+    return Date.now() <= deadline && ++post.likes > 0
+  }
+  const result = await checkRaces({ setup, calls: { ann: call, bob: call }, observe: ({ likes }) => likes })
+  expect(result.untested.join()).toContain('Time stood still')
+})
+
+it('passes a call that is refused only in the serial runs that skip IDs', async () => {
+  const db = new PGlite()
+  onTestFinished(() => db.close())
+  await db.query('create table items (id serial primary key)')
+  const calls = {
+    create: async () => void (await db.query('insert into items default values')),
+    get: async () => ({ status: (await db.query('select from items where id = 1')).rows.length > 0 ? 200 : 404 }),
+  }
+  expect(await checkRaces({ setup: () => db.query('truncate items restart identity'), calls })).toMatchObject({ exhausted: true })
+})
+
+it('reports an unconfirmed race in which a call is refused as in the serial orders', async () => {
+  let hasRaced = false
+  const call = async (post: Post) => (post.likes >= 1 ? { status: 403 } : like(post, true))
+  const search = checkRaces({
+    setup: () => (hasRaced ? Promise.reject(new Error('expected 201, got 429')) : setup()),
+    calls: { ann: call, bob: call, cy: () => ({ status: 403 }) },
+    observe: ({ likes }) => {
+      hasRaced = likes > 1
+      return likes
+    },
+  })
+  expect((await raceOf(search)).message).toContain('could not confirm')
 })
 
 it('rejects a status that varies between serial runs', async () => {

@@ -11,6 +11,9 @@ import type { RaceExecution } from '../executor.ts'
 import type { RaceLogEntry } from '../scheduler/types.ts'
 import { isRejection, listStatuses } from './refusal.ts'
 
+/** The further runs of an order that must refuse a call, if that call still succeeds when it comes first. */
+const maxRepetitions = 10
+
 /** Ends a search in which a call no longer succeeds without concurrency. */
 export class LastingRefusalError extends UserError {
   readonly #refusal: string
@@ -68,13 +71,15 @@ export class SerialSuccesses {
 
   /**
    * Records a run of a serial order, and returns it, or its repetition if a call was refused by chance.
-   * @param repeat runs an order
-   * @throws LastingRefusalError if a call that has always succeeded in this order is refused three times in a row
+   * @param repeat runs the order again with the same settings
+   * @param runPlainly runs an order with the default settings. Skipped IDs or a slower clock may be the only cause of a refusal.
+   * @throws LastingRefusalError if a call that has always succeeded in this order no longer does
    */
   async add<Run extends { readonly execution: RaceExecution }>(
     order: readonly string[],
     first: Run,
-    repeat: (order: readonly string[]) => Promise<Run>,
+    repeat: () => Promise<Run>,
+    runPlainly: (order: readonly string[]) => Promise<Run>,
   ): Promise<Run> {
     const key = JSON.stringify(order)
     const countsOf = (call: string): Map<string, number> => getOrMake(this.#counts, call, () => new Map())
@@ -82,12 +87,15 @@ export class SerialSuccesses {
     for (const call of order) {
       const count = countsOf(call).get(key) ?? 0
       if (count === 0 || describeRefusal(run.execution, call) === undefined) continue
-      run = await repeat(order)
+      run = await repeat()
       const refusal = describeRefusal(run.execution, call)
-      if (refusal === undefined) continue
-      // A single success after another call may have been chance, as when a window ended between the two.
-      const last = await repeat(count > 1 ? order : [call, ...order.filter((other) => other !== call)])
-      if (describeRefusal(last.execution, call) !== undefined) throw new LastingRefusalError(call, order, refusal)
+      const isRefusedIn = async (calls: readonly string[]): Promise<boolean> =>
+        describeRefusal((await runPlainly(calls)).execution, call) !== undefined
+      if (refusal === undefined || !(await isRefusedIn(order))) continue
+      if (await isRefusedIn([call, ...order.filter((other) => other !== call)])) throw new LastingRefusalError(call, order, refusal)
+      // After another call, chance may decide, as when both pick a random seat or a window ends between them.
+      for (let i = 1; count > 1 && (await isRefusedIn(order)); i++)
+        if (i === maxRepetitions) throw new LastingRefusalError(call, order, refusal)
     }
     for (const call of order) {
       const count = countsOf(call).get(key)

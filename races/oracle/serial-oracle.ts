@@ -216,6 +216,16 @@ export class SerialOracle {
     for (const name of this.#listRefused(execution)) await this.#runner.requireSuccess(name)
   }
 
+  /** Returns whether a run has refused a call in a way that no serial run has shown to be normal. */
+  hasUnusualRefusal(execution: RaceExecution): boolean {
+    const { results, clock } = execution.outcome
+    const isUsual = (name: string): boolean =>
+      // A call that discards its response has the same result if a limiter refuses it.
+      describeRefusal(execution, name) !== 'status 429' &&
+      this.#listPatterns().some((pattern) => pattern.hasResult(results[name] ?? null, clock))
+    return !this.#listRefused(execution).every(isUsual)
+  }
+
   #listRefused(execution: RaceExecution): string[] {
     return this.#rules.calls.filter((name) => describeRefusal(execution, name) !== undefined)
   }

@@ -61,7 +61,7 @@ export class SerialRunner {
   async warmUp(): Promise<RaceExecution> {
     const positions = this.#calls.map((_, i) => i)
     const execution = await this.#executor.execute({ choose: (steps) => chooseSerially(steps, positions) }, { isSerial: true })
-    await this.#successes.add(this.#calls, { execution, ttls: [] }, (order) => this.#runOnce(order, [], {}))
+    await this.#record(this.#calls, { execution, ttls: [] }, {})
     return execution
   }
 
@@ -80,7 +80,12 @@ export class SerialRunner {
   async run(order: readonly string[], answers: readonly boolean[], settings: ExecutionSettings = {}): Promise<SerialRun> {
     const run = await this.#runOnce(order, answers, settings)
     const isPlain = order.length === this.#calls.length && answers.length === 0 && settings.repeated === undefined
-    return isPlain ? this.#successes.add(order, run, (other) => this.#runOnce(other, answers, settings)) : run
+    return isPlain ? this.#record(order, run, settings) : run
+  }
+
+  #record(order: readonly string[], run: SerialRun, settings: ExecutionSettings): Promise<SerialRun> {
+    const repeat = (): Promise<SerialRun> => this.#runOnce(order, [], settings)
+    return this.#successes.add(order, run, repeat, (other) => this.#runOnce(other, [], {}))
   }
 
   async #runOnce(order: readonly string[], answers: readonly boolean[], settings: ExecutionSettings): Promise<SerialRun> {
