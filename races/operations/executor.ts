@@ -50,8 +50,14 @@ export interface ScenarioExecution extends Execution {
   readonly schedule: string
 }
 
-/** One element of a sequential order: a call, or the passing of virtual time. */
-export type SequentialStep = { readonly call: ScenarioCall; readonly isHeld: boolean } | { readonly untilMs: number }
+/** One element of a sequential order: a call, the passing of virtual time, or an event of a run; see events.ts. */
+export type SequentialStep = { readonly call: ScenarioCall; readonly isHeld: boolean } | { readonly untilMs: number } | EventStep
+
+export interface EventStep {
+  /** A text without spaces that identifies the step. */
+  readonly token: string
+  readonly perform: (steps: ScenarioRun) => unknown
+}
 
 /** A completed run of a sequential order. */
 export interface SequentialExecution extends Execution {
@@ -175,7 +181,8 @@ export class ScenarioExecutor {
     const ends: { at: number; nowMs: number }[] = []
     const execution = await this.#execute('order', settings, async (steps) => {
       for (const step of order) {
-        await ('call' in step ? steps.runAlone(step.call, 'before', step.isHeld) : steps.waitUntil(step.untilMs))
+        if ('call' in step) await steps.runAlone(step.call, 'before', step.isHeld)
+        else await ('untilMs' in step ? steps.waitUntil(step.untilMs) : step.perform(steps))
         ends.push({ at: steps.tick(), nowMs: steps.run.nowMs })
       }
     })

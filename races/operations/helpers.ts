@@ -1,6 +1,7 @@
 /** The functions with which a test of `operations` gives the search further choices: failing callbacks, guarded tasks and passing time. */
 import { isAsyncFunction } from 'node:util/types'
 import { badArgument, badOption } from '../../core/errors.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
 import { countRule } from '../../core/options.ts'
 import { type ControlledOptions, controlled, validateCallback } from '../adapters/controlled.ts'
 import { currentCall } from '../scheduler/context.ts'
@@ -36,27 +37,29 @@ export function fallible<This, Args extends unknown[], Result>(
 /**
  * Creates a task for a lock, a pool or a limiter to guard. The task takes a while, may fail as a `fallible` function does, and resolves to
  * `'done'`. If more than `limit` invocations overlap, the search reports that. Outside a search of `operations`, the last of them rejects.
+ * An invocation that gets an `AbortSignal`, as an argument or as the `signal` of one, no longer counts once that is aborted.
  * @example
  * const work = criticalSection()
  * await checkRaces({ setup: () => new Mutex(), operations: { run: (mutex) => mutex.runExclusive(work) } })
  */
-export function criticalSection(limit = 1, name = 'task'): () => Promise<'done'> {
+export function criticalSection(limit = 1, name = 'task'): (...args: unknown[]) => Promise<'done'> {
   if (!countRule.fits(limit)) throw badArgument(`criticalSection: the limit must be ${countRule.expected}, not ${limit}`, RangeError)
   const work = fallible(async () => {}, name)
-  /** The number of running invocations in each run. A run may end while some are still waiting. */
-  const counts = new WeakMap<object, number>()
-  return async () => {
-    const owner = currentCall()?.run ?? work
-    const add = (change: number): number => counts.set(owner, (counts.get(owner) ?? 0) + change).get(owner) as number
+  /** The signals of each running invocation in each run. A run may end while some are still waiting. */
+  const invocations = new WeakMap<object, Set<readonly AbortSignal[]>>()
+  return async (...args) => {
+    const running = getOrMake(invocations, currentCall()?.run ?? work, () => new Set())
+    const signals = args.flatMap((arg) => [arg, Object(arg).signal]).filter((value) => value instanceof AbortSignal)
+    const count = [...running.add(signals)].filter((all) => !all.some(({ aborted }) => aborted)).length
     const run = findScenarioRun()
-    const excess = add(1) > limit ? `${name} exceeds its limit of ${limit} at a time` : undefined
+    const excess = count > limit ? `${name} exceeds its limit of ${limit} at a time` : undefined
     try {
       run?.enterSection(excess)
       if (excess !== undefined && run === undefined) throw new Error(excess)
       await work()
       return 'done'
     } finally {
-      add(-1)
+      running.delete(signals)
     }
   }
 }

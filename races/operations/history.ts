@@ -1,14 +1,14 @@
 /**
  * Converts a run to a history, and decides what a fault excuses.
  *
- * Sequential orders have no faults. A call that a fault has struck therefore has an unknown result, and may or may not have taken effect.
+ * Plain sequential orders have no faults. A call that a fault has struck therefore has an unknown result, and may or may not have taken effect.
  * All other calls must behave normally, and so expose a slot that the fault has leaked or an error that was cached.
  */
 import { sortBy } from '../../core/collections.ts'
 import { thrownText } from '../../core/errors.ts'
 import { isLanguageError, isMarkedConflict } from '../oracle/refusal.ts'
 import type { RunCall } from '../scheduler/run.ts'
-import type { Execution } from './executor.ts'
+import type { EventStep, Execution } from './executor.ts'
 import type { OperationsPlan } from './options.ts'
 import type { ObjectProfile } from './profile.ts'
 import { type CallRecord, isRunningAt, type TimerEvent } from './scenario-run.ts'
@@ -16,12 +16,16 @@ import { type CallRecord, isRunningAt, type TimerEvent } from './scenario-run.ts
 /** A call as the judge sees it. */
 export interface HistoryCall {
   readonly record: CallRecord
+  /** The moment from which the call may have its place in the order. By default, it is that of its start. */
+  readonly from?: number
   /** The moment by which the call must have its place in the order. */
   readonly deadline: number
   /** Whether any result is acceptable. */
   readonly isResultUnknown: boolean
   /** Whether the order may leave the call out. */
   readonly isOptional: boolean
+  /** The steps that may take the call's place. */
+  readonly alternatives?: readonly EventStep[]
 }
 
 /** Matches the name, code or message of an error that reports a timeout. */
@@ -85,14 +89,13 @@ function findExcuse(
   const { injectedFailures, parallel } = execution.steps
   if (outcome === undefined || invokedAt > parallel.to) return undefined
   const { isError, value, result } = outcome
-  if (isError && isLanguageError(value)) return undefined
+  if (isError && isLanguageError(value) && !wrapsFailure(value)) return undefined
   const traits = profile.of(call.operation)
   const text = JSON.stringify(result)
   const isUsual = hasUsualResult(record, profile)
-  // A call that gives its usual acknowledgement must take effect, even if it has swallowed a failure.
-  const isAcknowledged = isUsual && traits.results.size === 1 && (traits.mutates || result === null || result === true)
+  const isAcknowledged = acknowledges(record, profile)
   for (const { at, owner } of injectedFailures) {
-    if (at > returnedAt && owner !== context) continue
+    if (owner !== context && (at > returnedAt || hasWaitedInVain(record, at, execution))) continue
     // Calls that share a load also share the value that replaces it.
     const first = findFailedCall(at, owner, execution, profile)
     const hasFallback =
@@ -104,6 +107,33 @@ function findExcuse(
   // A waiter that gives up must not get the lock or the item for which it has waited.
   const hasOnlyWaited = (traits.waker !== undefined || traits.timesOut) && !record.hasSent
   return hasOnlyWaited && isUsual ? undefined : { isResultUnknown: !hasOnlyWaited, isOptional: true }
+}
+
+/** Returns whether a call gives its usual acknowledgement. It must then have taken effect, even if it has swallowed a failure. */
+export function acknowledges(record: CallRecord, profile: ObjectProfile): boolean {
+  const { results, mutates = false } = profile.of(record.call.operation)
+  const result = record.outcome?.result
+  return hasUsualResult(record, profile) && results.size === 1 && (mutates || result === null || result === true)
+}
+
+/** Returns whether an error is an injected failure, quotes one, or has one among its causes. */
+function wrapsFailure(error: unknown, depth = 5): boolean {
+  if (error === undefined || depth === 0) return false
+  const { cause, errors } = Object(error)
+  return thrownText(error).includes('injected failure of ') || [cause, errors].flat().some((inner) => wrapsFailure(inner, depth - 1))
+}
+
+/** Returns whether a call has gone on waiting after the failure at a moment, and has given up when nothing was left to wake it. */
+function hasWaitedInVain(record: CallRecord, failedAt: number, { timers }: Execution): boolean {
+  const { outcome, context } = record
+  const last = timers.findLast(({ at }) => at > failedAt && isRunningAt(at, record))
+  if (last?.reason !== 'awaited' || last.isRetryPending || !outcome?.isError || wrapsFailure(outcome.value)) return false
+  return saysTimeout(outcome.value) || (last.owner === context && last.skippedMs > 1)
+}
+
+function saysTimeout(error: unknown): boolean {
+  const { name, code, constructor: type } = Object(error)
+  return timeoutText.test([name, code, type?.name, thrownText(error)].join())
 }
 
 /**
@@ -128,15 +158,13 @@ function hasUsualResult({ call, outcome }: CallRecord, profile: ObjectProfile): 
  * @param sleeps whether the operation has timers that are not timeouts
  */
 function hasTimedOut(record: CallRecord, { timers, calls }: Execution, sleeps: boolean): boolean {
-  const error = record.outcome?.value
-  const { name, code, constructor: type } = Object(error)
-  const saysTimeout = timeoutText.test([name, code, type?.name, thrownText(error)].join())
+  const isTimeout = saysTimeout(record.outcome?.value)
   const fired = timers.filter(({ at }) => isRunningAt(at, record))
   const busy = fired.filter(
     ({ at, reason }) => reason === 'beforeWork' || calls.some((other) => isRunningAt(at, other) && other.outcome?.isError === false),
   )
   const sumSkipped = (events: readonly TimerEvent[]): number => events.reduce((sum, { skippedMs }) => sum + skippedMs, 0)
   return (
-    busy.some(({ owner }) => saysTimeout || (owner === record.context && !sleeps)) && sumSkipped(busy) >= minBusyShare * sumSkipped(fired)
+    busy.some(({ owner }) => isTimeout || (owner === record.context && !sleeps)) && sumSkipped(busy) >= minBusyShare * sumSkipped(fired)
   )
 }

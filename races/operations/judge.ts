@@ -1,10 +1,12 @@
 /** Lists everything that is wrong with a run of a scenario, and confirms a symptom before it is reported. */
 import { sortBy } from '../../core/collections.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
 import { type CaveatSet, mergeCaveatSets, noCaveats } from '../../properties/review/caveat.ts'
 import { ReplayStrategy } from '../search/replay-string.ts'
+import { hasHarmlessEvents, hasRetried, isReproducible, listRecoveries } from './events.ts'
 import { patiences, type ScenarioExecution, type ScenarioExecutor, type SequentialStep } from './executor.ts'
 import { listHistoryCalls } from './history.ts'
-import { findOrder } from './object-spec.ts'
+import { findOrder, type OrderSource } from './object-spec.ts'
 import type { OperationsPlan } from './options.ts'
 import type { ObjectProfile } from './profile.ts'
 import { createScenario, encodeReplay, listCalls, type ObjectScenario } from './scenario.ts'
@@ -32,7 +34,7 @@ export class ScenarioJudge {
   readonly #executor: ScenarioExecutor
   readonly #profile: ObjectProfile
   /** The latest scenario, the key of its calls, and their sequential runs. Its variants with faults share them. */
-  #cache: { readonly scenario: ObjectScenario; readonly key: string; readonly trie: OrderTrie } | undefined
+  #cache: { readonly scenario: ObjectScenario; readonly key: string; readonly tries: Map<string | undefined, OrderTrie> } | undefined
   #hasGeneratedValues = false
   #isConfirming = false
 
@@ -49,6 +51,7 @@ export class ScenarioJudge {
       const symptoms = await this.#compare(execution, ignored)
       const culprit = symptoms[0]?.culprit
       symptom = symptoms.find(isWanted)
+      if (symptom?.mismatch !== undefined && (await this.#isDueToEvents(execution, ignored))) return null
       if (culprit === undefined || ignored.has(culprit)) break
       if (symptom !== undefined && (await this.#isBlameless(execution, culprit, ignored))) symptom = undefined
       ignored.add(culprit)
@@ -88,6 +91,32 @@ export class ScenarioJudge {
     return isReal
   }
 
+  /** Returns whether a run differs from the plain orders only by harmless events, which an order with the same events confirms. */
+  async #isDueToEvents(execution: ScenarioExecution, ignored: ReadonlySet<CallRecord>): Promise<boolean> {
+    const profile = this.#profile
+    if (execution.calls.some((one) => !one.outcome && !ignored.has(one) && !profile.of(one.call.operation).waker)) return false
+    const source = this.#createSource(execution.scenario)
+    const calls = listHistoryCalls(execution, this.#plan, profile, ignored)
+    const isHarmless = (await hasHarmlessEvents(execution, calls, source)) || (await this.#recovers(execution, ignored))
+    return isHarmless && isReproducible(execution, calls, source)
+  }
+
+  /** Returns whether one more call at the end of a run completes the work that a failure has interrupted. */
+  async #recovers(execution: ScenarioExecution, ignored: ReadonlySet<CallRecord>): Promise<boolean> {
+    const { scenario, schedule } = execution
+    const ignoredIds = [...ignored].map(({ call }) => call.id)
+    for (const call of listRecoveries(execution, this.#executor.latencyMs)) {
+      const longer = createScenario({ ...scenario, suffix: [...scenario.suffix, call] })
+      const run = await this.#executor.runScenario(longer, new ReplayStrategy(schedule))
+      const recovery = run.calls.findLast((record) => record.call.id > 0) as CallRecord
+      if (!hasRetried(run, recovery) || listDirectSymptoms(run).length > listDirectSymptoms(execution).length) continue
+      const unknown = run.calls.filter((record) => record === recovery || ignoredIds.includes(record.call.id))
+      const calls = listHistoryCalls(run, this.#plan, this.#profile, new Set(unknown))
+      if (await hasHarmlessEvents(run, calls, this.#createSource(scenario, call.operation.name), recovery)) return true
+    }
+    return false
+  }
+
   /**
    * Returns whether a call seems wrong only because it has rightly seen the effect of a call that later returns a wrong result. No order
    * can place that other call, so the first one is unexplained too.
@@ -125,14 +154,7 @@ export class ScenarioJudge {
       this.review = mergeCaveatSets(this.review, verdict)
       return []
     }
-    const trie = this.#findTrie(execution.scenario)
-    const runOrder = async (order: readonly SequentialStep[]): Promise<void> => trie.add(await this.#runOrder(order))
-    const verdict = await findOrder(execution, calls, {
-      trie,
-      runOrder,
-      profile: this.#profile,
-      ignoresMessages: createReference !== undefined,
-    })
+    const verdict = await findOrder(execution, calls, this.#createSource(execution.scenario))
     if (verdict.kind === 'unexplained') {
       const descriptions = verdict.mismatches.map((mismatch) => describeMismatch(mismatch, execution))
       return sortBy(descriptions, [(symptoms) => symptoms.length, ([first]) => first?.text])[0] as Symptom[]
@@ -150,11 +172,15 @@ export class ScenarioJudge {
     return []
   }
 
-  #findTrie(scenario: ObjectScenario): OrderTrie {
-    if (this.#cache?.scenario === scenario) return this.#cache.trie
-    const key = encodeReplay(createScenario({ prefix: listCalls(scenario) }))
-    this.#cache = { scenario, key, trie: this.#cache?.key === key ? this.#cache.trie : new OrderTrie() }
-    return this.#cache.trie
+  /** @param recovery the name of an operation that is called after the scenario */
+  #createSource(scenario: ObjectScenario, recovery?: string): OrderSource {
+    if (this.#cache?.scenario !== scenario) {
+      const key = encodeReplay(createScenario({ prefix: listCalls(scenario) }))
+      this.#cache = { scenario, key, tries: this.#cache?.key === key ? this.#cache.tries : new Map() }
+    }
+    const trie = getOrMake(this.#cache.tries, recovery, () => new OrderTrie())
+    const runOrder = async (order: readonly SequentialStep[]): Promise<void> => trie.add(await this.#runOrder(order))
+    return { trie, runOrder, profile: this.#profile, ignoresMessages: this.#plan.createReference !== undefined }
   }
 
   async #runOrder(order: readonly SequentialStep[]): Promise<SequentialRun> {

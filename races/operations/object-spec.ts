@@ -47,7 +47,7 @@ export interface OrderSource {
 }
 
 /** An operation of the history that the checker gets. It is the final state if it has no steps. */
-interface Element {
+export interface Element {
   readonly from: number
   readonly to: number
   /** The alternative ways in which it can enter an order. */
@@ -58,9 +58,17 @@ interface Element {
 /** The number of sequential runs after which a history is undecided. Without states to merge, the orders grow factorially. */
 const maxRunsPerHistory = 200
 
-/** Finds a sequential order that respects real time and has the results of a run. */
-export async function findOrder(execution: Execution, calls: readonly HistoryCall[], source: OrderSource): Promise<OrderVerdict> {
-  const object = new ObjectSpec(execution, calls, source)
+/**
+ * Finds a sequential order that respects real time and has the results of a run.
+ * @param events further elements that the order must have
+ */
+export async function findOrder(
+  execution: Execution,
+  calls: readonly HistoryCall[],
+  source: OrderSource,
+  events: readonly Element[] = [],
+): Promise<OrderVerdict> {
+  const object = new ObjectSpec(execution, calls, source, events)
   const budget = new Budget()
   // Most runs are explained by an order that has already run.
   findPlainLinearization(object.operations, object.createSpec(false), '', budget)
@@ -87,7 +95,7 @@ class ObjectSpec {
   readonly #mismatches: Map<OrderNode, Mismatch & { readonly element: Element }> = new Map()
   #untriedPath: string | undefined
 
-  constructor(execution: Execution, calls: readonly HistoryCall[], source: OrderSource) {
+  constructor(execution: Execution, calls: readonly HistoryCall[], source: OrderSource, events: readonly Element[]) {
     this.#execution = execution
     this.#source = source
     this.#calls = new Map(calls.map((one) => [one.record.call.id, one]))
@@ -96,15 +104,18 @@ class ObjectSpec {
       to: execution.steps.parallel.to,
       steps: [{ untilMs: nowMs }],
     }))
-    for (const { record, deadline, isOptional } of calls.filter((one) => one.record.call.id > 0)) {
-      const { call, isParallel, invokedAt } = record
+    elements.push(...events)
+    for (const { record, from = record.invokedAt, deadline, isOptional, alternatives = [] } of calls.filter(
+      (one) => one.record.call.id > 0,
+    )) {
+      const { call, isParallel } = record
       // A call that would time out alone may instead wait for a later one.
       const ways = isParallel && source.profile.of(call.operation).timesOut ? [false, true] : [false]
-      elements.push({ from: invokedAt, to: deadline, isOptional, steps: ways.map((isHeld) => ({ call, isHeld })) })
+      elements.push({ from, to: deadline, isOptional, steps: [...ways.map((isHeld) => ({ call, isHeld })), ...alternatives] })
     }
     const last = Math.max(0, ...elements.map(({ to }) => to)) + 1
     this.#elements = sortBy([...elements, { from: last, to: last + 1, steps: [] }], ({ from }) => from)
-    // The checker needs distinct positions, and several elements may have one deadline.
+    // The checker needs distinct positions, and several elements may begin or end at one moment.
     const count = this.#elements.length
     this.operations = this.#elements.map(({ from, to }, id) => ({
       id,
@@ -114,8 +125,8 @@ class ObjectSpec {
       input: id,
       output: null,
       completion: 'ok',
-      call: from * count,
-      return: to * count + id,
+      call: 2 * from * count + id,
+      return: (2 * to + 1) * count + id,
     }))
   }
 

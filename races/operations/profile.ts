@@ -18,6 +18,8 @@ export interface OperationTraits {
   steps: number
   /** Whether it changes the result of a later call. */
   mutates?: boolean
+  /** Whether each of several calls in a row has another result, as with new IDs. */
+  neverRepeats?: boolean
   /** Whether it has steps, or waits, so that another call can overlap it. */
   takesTime?: boolean
   entersSection?: boolean
@@ -67,6 +69,7 @@ export class ObjectProfile {
       for (const first of this.#operations) {
         const { calls } = await this.#run([first, second, first, first, second].map((operation, index) => createCall(operation, index + 1)))
         this.of(first).mutates ||= formatResult(calls[1]) !== formatResult(alone)
+        if (first === second) this.of(first).neverRepeats = new Set(calls.slice(0, 5).map(formatResult)).size === 5
       }
     }
   }

@@ -3,7 +3,7 @@
  *
  * A sequential call runs until no step is left, so the work that it leaves behind finishes before the next call. If it has not returned by
  * then, it is *blocked*, and a later call may wake it. A strategy chooses the steps of the parallel clients. Timers fire when a call waits
- * for them, or when the strategy chooses them.
+ * for them, or when the strategy chooses them. `beginEvents` lets sequential calls meet the events of a parallel part; see events.ts.
  *
  * A *moment* is a position in the order of a run's events. It is unrelated to virtual time.
  */
@@ -51,7 +51,20 @@ export interface CallRecord {
   abortedAt?: number
   /** Whether the call has sent a request or invoked a controlled function. */
   hasSent?: boolean
+  /** Whether the call has returned something other than a promise. */
+  isSynchronous?: boolean
   advancesClock?: boolean
+  /** The virtual time that the call has passed to `advanceClock`. */
+  advancedMs?: number
+}
+
+/** An invocation of a `fallible` function that has failed. */
+interface InjectedFailure {
+  readonly name: string
+  readonly at: number
+  readonly owner: RunCall | undefined
+  /** The index of the first step that can react to the failure. */
+  readonly reactsAt: number
 }
 
 /** A timer that has fired. */
@@ -63,6 +76,8 @@ export interface TimerEvent {
   readonly skippedMs: number
   /** The reason: a call waited for it, the strategy preferred it to a start or to running work, or `advanceClock` reached it. */
   readonly reason: 'awaited' | 'beforeStart' | 'beforeWork' | 'advanced'
+  /** Whether work that had met an injected failure was still to continue, as after a backoff. */
+  readonly isRetryPending: boolean
 }
 
 /** An invocation of a `controlled` or `fallible` function. */
@@ -127,7 +142,12 @@ export class ScenarioRun {
   readonly timers: TimerEvent[] = []
   /** The failures that the invocations during the parallel part could have had. */
   readonly possibleFailures: CallbackFailure[] = []
-  readonly injectedFailures: { readonly at: number; readonly owner: RunCall | undefined }[] = []
+  readonly injectedFailures: InjectedFailure[] = []
+  /**
+   * The steps of the parallel part that belong to no running call. Each lasts until the end of its tick, within which calls may start. The
+   * owner is absent if `setup` has started the work.
+   */
+  readonly backgroundSteps: { readonly from: number; readonly to: number; readonly owner: CallRecord | undefined }[] = []
   /** The errors that have reached no caller. */
   readonly uncaught: unknown[] = []
   /** The messages of the critical sections that have exceeded their limits. */
@@ -150,6 +170,11 @@ export class ScenarioRun {
   #idleSteps = 0
   /** The scenario whose clients are running. */
   #scenario: ObjectScenario | undefined
+  /** The failures to inject. It is absent outside the parallel part, and outside the part of an order that repeats its events. */
+  #failures: readonly CallbackFailure[] | undefined
+  #leavesWork = false
+  /** The events that strike the next sequential call, each with the number of steps that the call takes first. */
+  #interruptions: { steps: number; readonly strike: () => void }[] = []
   /** The unfinished calls of `advanceClock`, the time that they lead to, and the timers that have fired for them. */
   readonly #advance: { readonly steps: Set<PendingStep>; targetMs: number; timers: number } = { steps: new Set(), targetMs: 0, timers: 0 }
   /** The error with which a result could not be copied. */
@@ -172,14 +197,53 @@ export class ScenarioRun {
   }
 
   /** Starts a call once the earlier ones have finished or are blocked, and runs it until the same holds again. */
-  async runAlone(call: ScenarioCall, part: SequentialPart, isHeld = false): Promise<CallRecord | undefined> {
-    if (this.calls.length === 0) await this.#drain()
+  async runAlone(call: ScenarioCall, part: SequentialPart, isHeld = false, signal?: AbortSignal): Promise<CallRecord | undefined> {
+    if (this.calls.length === 0 && !this.#leavesWork) await this.#drain()
     const lane = this.#findLane(part, 2 * maxClients + Number(part === 'after'))
     if (!this.#mayCall(call, lane)) return undefined
     let record: CallRecord | undefined
-    await this.run.takeStep(this.#addStart(lane, () => (record = this.#invoke(call, lane, { isHeld }))))
-    await this.#drain()
+    await this.run.takeStep(this.#addStart(lane, () => (record = this.#invoke(call, lane, { isHeld, signal }))))
+    if (this.#failures !== undefined) await this.#drain(undefined, record)
+    for (const { strike } of this.#interruptions.splice(0)) strike()
+    if (!this.#leavesWork) await this.#drain()
     return Object.assign(record as CallRecord, { quietAt: this.tick() })
+  }
+
+  /**
+   * Makes the following sequential calls meet these failures.
+   * @param leavesWork whether each runs only until it returns, and leaves its background work to `takeBackgroundStep`
+   */
+  beginEvents(failures: readonly CallbackFailure[], leavesWork: boolean): void {
+    this.#failures = failures
+    this.#leavesWork = leavesWork
+  }
+
+  /** Finishes the background work that is left, and ends the effect of `beginEvents`. */
+  async endEvents(): Promise<void> {
+    await this.#drain()
+    this.#failures = undefined
+    this.#leavesWork = false
+  }
+
+  /** Calls `strike` once the next sequential call has taken a number of steps after its start, or has returned. */
+  interrupt(steps: number, strike: () => void): void {
+    this.#interruptions.push({ steps, strike })
+  }
+
+  /** Like `runAlone`, but aborts the call's signal after a number of its steps. */
+  async runAborted(call: ScenarioCall, steps: number): Promise<void> {
+    const controller = new AbortController()
+    this.interrupt(steps, () => runInContext({ call: (this.calls.at(-1) as CallRecord).context }, () => controller.abort()))
+    await this.runAlone(call, 'before', false, controller.signal)
+  }
+
+  /** Takes the next step of the work that the call with an ID, or else `setup`, has left behind, if there is one. */
+  async takeBackgroundStep(id: number | undefined): Promise<void> {
+    const { ready, timers } = await this.#awaitSteps()
+    const step = [...sortBy(ready, 'cause'), ...timers.slice(0, 1)].find((one) => this.#findOwner(one)?.call.id === id)
+    if (step === undefined) return
+    await this.#take(step)
+    await this.#awaitSteps()
   }
 
   /** Lets the virtual time pass until `untilMs`. */
@@ -189,10 +253,12 @@ export class ScenarioRun {
     this.run.advanceBy(Math.max(0, untilMs - this.run.nowMs))
   }
 
-  /** Runs the timers that calls have left behind, unless they are far away. */
+  /** Runs the timers that calls and `setup` have left behind, unless they are intervals or far away. */
   async settle(): Promise<void> {
     const horizonMs = this.run.nowMs + settleMs
-    const hasWork = (): boolean => this.run.hasPendingSteps(({ dueMs = 0, isOptional }) => dueMs <= horizonMs && !isOptional?.())
+    const isWork = ({ dueMs = 0, isOptional, periodMs, repeats }: PendingStep): boolean =>
+      dueMs <= horizonMs && (periodMs === undefined ? !isOptional?.() : !repeats)
+    const hasWork = (): boolean => this.run.hasPendingSteps(isWork)
     if (hasWork()) await this.#drain(hasWork)
   }
 
@@ -201,11 +267,14 @@ export class ScenarioRun {
     const { run } = this
     const strategy = adaptToDrivenRun(given, run)
     this.#scenario = scenario
+    this.#failures = scenario.failures
     this.#idleSteps = 0
     this.parallel.from = this.tick()
     for (const [index, calls] of scenario.clients.entries()) this.#addClient(this.#findLane(`client ${index + 1}`, index), calls, strategy)
-    for (;;) {
+    for (let recordTaken: (() => void) | undefined; ; ) {
       const { ready, timers } = await this.#awaitSteps()
+      recordTaken?.()
+      recordTaken = undefined
       const [timer] = timers
       const starts = ready.filter(({ kind }) => kind === 'start')
       const hasWork = ready.length > starts.length
@@ -218,9 +287,10 @@ export class ScenarioRun {
       else if (timer !== undefined && (this.#isCallWaiting() || (timer.dueMs as number) <= run.nowMs)) enabled = [timer]
       if (enabled.length === 0) break
       const reason = hasWork ? 'beforeWork' : ready.length > 0 ? 'beforeStart' : 'awaited'
+      if (this.#advance.steps.size === 0) recordTaken = this.#watchBackground(enabled)
       await run.takeChosenStep(enabled, strategy, (step) => this.#count(step, reason)).catch((error: unknown) => this.addUncaught(error))
     }
-    this.#scenario = undefined
+    this.#scenario = this.#failures = undefined
     this.hasBlockedCall ||= this.#isCallWaiting()
     this.parallel.to = this.tick()
     for (const record of this.calls) if (record.isParallel) record.quietAt = this.parallel.to
@@ -231,13 +301,12 @@ export class ScenarioRun {
    * @param mayThrow whether the function could throw at once
    */
   findFailure(name: string, mayThrow: boolean): CallbackFailure | undefined {
-    if (this.#scenario === undefined) return undefined
     const occurrence = this.possibleFailures.filter((other) => other.name === name && !other.isImmediate).length
-    for (const isImmediate of mayThrow ? [false, true] : [false]) this.possibleFailures.push({ name, occurrence, isImmediate })
-    const failure = this.#scenario.failures.find(
-      (one) => one.name === name && one.occurrence === occurrence && (mayThrow || !one.isImmediate),
-    )
-    if (failure !== undefined) this.injectedFailures.push({ at: this.tick(), owner: currentCall() })
+    if (this.#failures !== undefined)
+      for (const isImmediate of mayThrow ? [false, true] : [false]) this.possibleFailures.push({ name, occurrence, isImmediate })
+    const failure = this.#failures?.find((one) => one.name === name && one.occurrence === occurrence && (mayThrow || !one.isImmediate))
+    const reactsAt = this.run.trace.length - (failure?.isImmediate ? 1 : 0)
+    if (failure !== undefined) this.injectedFailures.push({ name, at: this.tick(), owner: currentCall(), reactsAt })
     if (failure?.isImmediate) this.#log(`${name} throws at once`)
     return failure
   }
@@ -259,7 +328,8 @@ export class ScenarioRun {
   advanceClock(ms: number): Promise<void> {
     const advance = this.#advance
     const context = currentCall() as RunCall
-    for (const record of this.calls) record.advancesClock ||= record.context === context
+    const record = this.calls.find((one) => one.context === context)
+    if (record !== undefined) Object.assign(record, { advancesClock: true, advancedMs: (record.advancedMs ?? 0) + ms })
     advance.targetMs = Math.max(advance.targetMs, this.run.nowMs) + ms
     advance.timers = 0
     return new Promise((resolve) => {
@@ -345,7 +415,8 @@ export class ScenarioRun {
       } catch (error) {
         return finish(true)(error)
       }
-      if (typeof Object(value).then !== 'function') return finish(false)(value)
+      record.isSynchronous = typeof Object(value).then !== 'function'
+      if (record.isSynchronous) return finish(false)(value)
       if (locator !== undefined) Object.assign(entry, { location: locator.locateResource(value as object) })
       void Promise.resolve(value).then(finish(false), finish(true))
     })
@@ -371,21 +442,40 @@ export class ScenarioRun {
     last.result = text
   }
 
-  /** Takes the oldest step until none is left. A timer fires if it is due, if a call waits, or if `isWanted` accepts it. */
-  async #drain(isWanted: (timer: PendingStep) => boolean = () => false): Promise<void> {
+  /**
+   * Takes the oldest step until none is left. A timer fires if it is due, if a call waits, or if `isWanted` accepts it.
+   * @param only a call whose steps come first, and whose return ends the draining
+   */
+  async #drain(isWanted: (timer: PendingStep) => boolean = () => false, only?: CallRecord): Promise<void> {
     for (;;) {
       const { ready, timers } = await this.#awaitSteps()
       const [timer] = timers
-      if (this.#isOutOfPatience()) break
+      if (this.#isOutOfPatience() || only?.outcome !== undefined) break
+      const due = this.#interruptions.findIndex(({ steps }) => only !== undefined && steps < only.steps)
+      if (due >= 0) {
+        this.#interruptions.splice(due, 1)[0]?.strike()
+        continue
+      }
       if (ready.length === 0 && this.#isCallWaiting() && (await this.#awaitRealIo(timer))) continue
       const isDue = timer !== undefined && (timer.dueMs as number) <= Math.max(this.run.nowMs, this.#advance.targetMs)
+      const oldest = only && this.#advance.steps.size > 0 ? [] : sortBy(ready, 'cause')
       const step =
-        sortBy(ready, ({ cause }) => cause)[0] ?? (timer && (isDue || this.#isCallWaiting() || isWanted(timer)) ? timer : undefined)
+        oldest.find(({ call }) => call === only?.context) ??
+        oldest[0] ??
+        (timer && (isDue || this.#isCallWaiting() || isWanted(timer)) ? timer : undefined)
       if (step === undefined) break
-      this.#count(step, 'awaited')
-      await this.run.takeStep(step).catch((error: unknown) => this.addUncaught(error))
+      await this.#take(step)
     }
     this.hasBlockedCall ||= this.#isCallWaiting()
+  }
+
+  #take(step: PendingStep): Promise<void> {
+    this.#count(step, 'awaited')
+    return this.run.takeStep(step).catch((error: unknown) => this.addUncaught(error))
+  }
+
+  #findOwner({ call }: PendingStep): CallRecord | undefined {
+    return this.calls.find(({ context }) => context === call)
   }
 
   async #awaitSteps(): Promise<Readonly<Record<'ready' | 'timers', readonly PendingStep[]>>> {
@@ -433,10 +523,21 @@ export class ScenarioRun {
     return !isLate || this.#scenario?.hasEarlyTimers === true
   }
 
+  /** Returns a function that records the background steps which the next tick has taken. Several steps may share that tick. */
+  #watchBackground(enabled: readonly PendingStep[]): () => void {
+    const [from, { length }] = [this.tick(), this.run.trace]
+    const candidates = enabled.filter((step) => step.kind !== 'start' && (step.call.outcome !== undefined || !this.#findOwner(step)))
+    return () => {
+      for (const step of candidates)
+        if (this.run.trace.slice(length).some(({ id }) => id === step.id))
+          this.backgroundSteps.push({ from, to: this.tick(), owner: this.#findOwner(step) })
+    }
+  }
+
   /** Records a step that is about to be taken. */
   #count(step: PendingStep, reason: TimerEvent['reason']): void {
     const advance = this.#advance
-    const owner = this.calls.find(({ context }) => context === step.call)
+    const owner = this.#findOwner(step)
     if (owner !== undefined && !advance.steps.has(step)) owner.steps++
     if (owner !== undefined && step.kind === 'send') owner.hasSent = true
     if (step.kind !== 'timer') {
@@ -454,6 +555,9 @@ export class ScenarioRun {
       nowMs,
       skippedMs: nowMs - this.run.nowMs,
       reason: isAdvancing ? 'advanced' : reason,
+      isRetryPending: this.injectedFailures.some(({ owner, reactsAt }) =>
+        this.run.hasPendingSteps((other) => other !== step && other.call === owner && other.cause >= reactsAt),
+      ),
     })
     this.#noteTimeout(step, true)
   }

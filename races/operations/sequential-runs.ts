@@ -119,6 +119,7 @@ export class OrderTrie {
 }
 
 export function formatToken(step: SequentialStep): string {
+  if ('token' in step) return step.token
   return 'call' in step ? `${step.call.id}${step.isHeld ? 'held' : ''}` : `${step.untilMs}ms`
 }
 
@@ -129,5 +130,7 @@ export function formatToken(step: SequentialStep): string {
 export function formatOrder(order: readonly SequentialStep[], marked?: ScenarioCall): string {
   const shown = order.filter((step, index) => 'call' in step || !('untilMs' in (order[index + 1] ?? {})))
   const formatCall = (call: ScenarioCall): string => formatScenarioCall(call) + (call.id === marked?.id ? ' ✗' : '')
-  return shown.map((step) => ('call' in step ? formatCall(step.call) : `a wait until ${step.untilMs} ms`)).join(', ')
+  return shown
+    .flatMap((step) => ('call' in step ? formatCall(step.call) : 'untilMs' in step ? `a wait until ${step.untilMs} ms` : []))
+    .join(', ')
 }

@@ -101,6 +101,8 @@ export interface StepSpec {
   readonly isOptional?: () => boolean
   /** The delay of a timer of background work, which may be a poller's. Other timers have none. */
   readonly periodMs?: number | undefined
+  /** Whether the timer is an interval. */
+  readonly repeats?: boolean
   /** Whether the step runs at a database that reads the real clock. */
   readonly readsRealClock?: boolean | undefined
   /** Returns the text of the statement that the step sends to such a database. */

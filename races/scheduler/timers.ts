@@ -50,6 +50,7 @@ class RaceTimer extends VirtualTimer {
   readonly #isOptional: boolean
   /** Whether the timer belongs to no call or job, or is an interval, and so may be a poller's. */
   readonly #isBackground: boolean
+  readonly #repeats: boolean
   readonly #location: string | undefined
   /** The virtual time at which the timer is next due. */
   #dueMs = 0
@@ -60,7 +61,8 @@ class RaceTimer extends VirtualTimer {
     super(request)
     const { run } = call
     this.#call = call
-    this.#isBackground = request.repeats === true || (call === run.background && !run.backgroundWork.hasUnfinishedJob)
+    this.#repeats = request.repeats === true
+    this.#isBackground = this.#repeats || (call === run.background && !run.backgroundWork.hasUnfinishedJob)
     this.#isOptional = this.#isBackground || request.isLingering === true
     this.#location = run.settings.locate?.()
     if (run.phase === 'setup') run.on('start', () => this.isPending && this.refresh())
@@ -92,6 +94,7 @@ class RaceTimer extends VirtualTimer {
       dueMs: this.#dueMs,
       isOptional: () => this.#isOptional,
       periodMs: this.#isBackground ? delayMs : undefined,
+      repeats: this.#repeats,
       footprint: () => everything,
       fire: () => {
         run.record(this.#call, `timer of ${delayMs} ms fires, at ${run.nowMs} ms`, this.#location)

@@ -1,0 +1,147 @@
+/**
+ * Decides whether a run differs from the plain sequential orders only because of its *events*: steps of background work between its calls,
+ * `advanceClock` during a call, injected failures and aborts. Two conditions must hold.
+ *
+ * - The run is *reproducible*: an order with the same events has the same results. So no overlap of calls has caused the difference.
+ * - The events are *harmless*: a plain order has the results too, once the calls that the events have struck may move. This is needed
+ *   because an order with a failure loses a batch, or skips a compensation, just as the run does.
+ */
+import type { EventStep, ScenarioExecution } from './executor.ts'
+import { advanceClock } from './helpers.ts'
+import { acknowledges, type HistoryCall } from './history.ts'
+import { type Element, findOrder, type OrderSource } from './object-spec.ts'
+import { createCall, type ObjectProfile } from './profile.ts'
+import type { ScenarioCall } from './scenario.ts'
+import type { CallRecord, ScenarioRun } from './scenario-run.ts'
+
+/** Returns whether an order with the events of a run has its results. */
+export async function isReproducible(execution: ScenarioExecution, calls: readonly HistoryCall[], source: OrderSource): Promise<boolean> {
+  const { parallel, backgroundSteps } = execution.steps
+  const { failures } = execution.scenario
+  const place = (from: number, to: number, token: string, perform: EventStep['perform']): Element => ({
+    from,
+    to,
+    steps: [{ token, perform }],
+  })
+  // Calls that have shared an invocation make one each in an order, so the same item may fail in a later one.
+  const beginnings = (failures.length === 0 ? [0] : [0, 1, 2]).flatMap((shift): EventStep[] => {
+    const shifted = failures.map((failure) => ({ ...failure, occurrence: failure.occurrence + shift }))
+    return (backgroundSteps.length === 0 ? [false] : [true, false]).map((leavesWork) => ({
+      token: `begin${encodeURI(JSON.stringify([shifted, leavesWork]))}`,
+      perform: (steps) => steps.beginEvents(shifted, leavesWork),
+    }))
+  })
+  const events = [
+    { from: parallel.from, to: parallel.from, steps: beginnings },
+    ...backgroundSteps.map(({ from, to, owner }) =>
+      place(from, to, `step${owner?.call.id}`, (steps) => steps.takeBackgroundStep(owner?.call.id)),
+    ),
+    place(parallel.to, parallel.to, 'finish', (steps) => steps.endEvents()),
+  ]
+  const interrupted = calls.map((one) => ({ ...one, alternatives: listInterruptions(one.record, execution) }))
+  return (await findOrder(execution, interrupted, source, events)).kind === 'explained'
+}
+
+/** Lists the steps that abort a call, or that move the clock in its place, at each point of a call. */
+function listInterruptions(record: CallRecord, execution: ScenarioExecution): EventStep[] {
+  const { call, advancedMs, abortedAt } = record
+  const listPoints = (length: number, perform: (steps: ScenarioRun, point: number) => unknown): EventStep[] =>
+    Array.from({ length }, (_, point) => ({ token: `${call.id}at${point}+${advancedMs}`, perform: (steps) => perform(steps, point) }))
+  if (advancedMs !== undefined) {
+    const struck = execution.calls.filter((other) => other !== record && overlaps(record, other.invokedAt, other.returnedAt))
+    const length = Math.max(0, ...struck.map(({ steps }) => steps - 1))
+    return listPoints(length, (steps, point) => steps.interrupt(point, () => steps.run.advanceBy(advancedMs)))
+  }
+  return listPoints(abortedAt === undefined ? 0 : record.steps, (steps, point) => steps.runAborted(call, point))
+}
+
+/**
+ * Returns whether plain orders have the results of a run, with these allowances:
+ *
+ * - A call that has failed or was aborted may come earlier, since it may have done only the work that was pending then.
+ * - A call may come as late as the end of its background work, if it may be a read.
+ * - A *follower* runs during such work of a *leader*, and starts none although its operation can. It shares the leader's end and failure.
+ *   Either could have come first, so its result is compared in an order of its own.
+ * - `advanceClock` may be left out if a call or its work was under way, since that work can renew what has expired.
+ * - A synchronous call cannot wait for the first work of `setup`, and may have any result until that is done.
+ *
+ * @param recovery the call that has completed the work which a failure interrupted
+ */
+export async function hasHarmlessEvents(
+  execution: ScenarioExecution,
+  calls: readonly HistoryCall[],
+  source: OrderSource,
+  recovery?: CallRecord,
+): Promise<boolean> {
+  const { backgroundSteps, injectedFailures } = execution.steps
+  const { profile } = source
+  const findEndOfWork = ({ call }: CallRecord): number => backgroundSteps.findLast(({ owner }) => owner?.call === call)?.to ?? 0
+  const isUnderWay = (other: CallRecord, record: CallRecord): boolean =>
+    other !== record && other.isParallel && overlaps(record, other.invokedAt, Math.max(other.returnedAt, findEndOfWork(other)))
+  const late = execution.calls.filter((record) => record.isParallel && findEndOfWork(record) > 0 && mayBeStale(record, profile))
+  const listLeaders = (record: CallRecord): CallRecord[] =>
+    record.steps === 1 && profile.of(record.call.operation).steps > 1 && record.outcome?.isError === false && mayBeStale(record, profile)
+      ? late.filter((other) => isUnderWay(other, record))
+      : []
+  const startedUpAt = findEndOfStartUp(execution, recovery)
+  const moved = calls.map(({ record, deadline, isOptional, isResultUnknown }) => {
+    const leaders = listLeaders(record)
+    const hasFailed = injectedFailures.some(({ owner }) => leaders.some(({ context }) => context === owner))
+    return {
+      record,
+      from: isOptional && isResultUnknown ? 0 : record.invokedAt,
+      deadline: Math.max(deadline, ...(late.includes(record) ? [record] : leaders).map(findEndOfWork)),
+      isOptional: isOptional || hasFailed || (record.advancesClock === true && execution.calls.some((other) => isUnderWay(other, record))),
+      isResultUnknown: isResultUnknown || (record.isSynchronous === true && record.call.id > 0 && record.invokedAt < startedUpAt),
+    }
+  })
+  const followers = moved.filter(({ record }) => listLeaders(record).length > 0)
+  for (const compared of [moved.filter((one) => !followers.includes(one)), ...followers.map((one) => [one])]) {
+    const history = moved.map((one) => (compared.includes(one) ? one : { ...one, isResultUnknown: true }))
+    if ((await findOrder(execution, history, source)).kind !== 'explained') return false
+  }
+  return true
+}
+
+/** Returns whether a call may be a read. An acknowledgement or a new ID instead tells the caller that the call has had its effect. */
+function mayBeStale(record: CallRecord, profile: ObjectProfile): boolean {
+  return !acknowledges(record, profile) && !profile.of(record.call.operation).neverRepeats
+}
+
+/** Returns the moment at which the first work of `setup` has ended, or 0 if that was before the clients started. */
+function findEndOfStartUp({ scenario, steps, timers }: ScenarioExecution, recovery: CallRecord | undefined): number {
+  if (scenario.prefix.length > 0) return 0
+  const { background } = steps.run
+  // A later timer begins other work, such as a poll.
+  const nextAt = timers.find(({ owner, nowMs }) => owner === background && nowMs > 1)?.at ?? Number.POSITIVE_INFINITY
+  const hasFailed = steps.injectedFailures.some(({ at, owner }) => owner === background && at < nextAt)
+  if (hasFailed && recovery !== undefined) return recovery.invokedAt
+  return steps.backgroundSteps.findLast(({ to, owner }) => owner === undefined && to < nextAt)?.to ?? 0
+}
+
+/**
+ * Lists the calls that might complete the work which a failure has interrupted. They have no arguments, so the object must have kept
+ * that work. If it was background work, they are a wait and any operation. If a call got through some items, it is that call again.
+ */
+export function listRecoveries({ plan, steps, calls }: ScenarioExecution, waitMs: number): ScenarioCall[] {
+  const wait = { name: 'a wait', domains: [], body: () => advanceClock(Math.max(1, Math.ceil(waitMs))) }
+  const operations = steps.injectedFailures.flatMap(({ name, at, owner }) => {
+    const record = calls.find(({ context }) => context === owner)
+    const isLeftBehind = record?.outcome?.isError === false && steps.backgroundSteps.some((step) => step.owner?.call === record.call)
+    if (record === undefined || record.returnedAt < at || isLeftBehind) return [wait, ...plan.operations]
+    const isOwn = (one: { name: string; owner: unknown }): boolean => one.name === name && one.owner === owner
+    const hasProgressed = steps.invocations.filter(isOwn).length > steps.injectedFailures.filter(isOwn).length
+    return record.outcome?.isError && hasProgressed ? [record.call.operation] : []
+  })
+  return [...new Set(operations)].filter(({ domains }) => domains.length === 0).map((operation) => createCall(operation))
+}
+
+/** Returns whether a call has succeeded, and a function that failed earlier has been invoked again since its start. */
+export function hasRetried({ steps }: ScenarioExecution, { outcome, invokedAt, quietAt }: CallRecord): boolean {
+  const retries = steps.invocations.filter((one) => invokedAt < one.invokedAt && one.invokedAt < quietAt)
+  return outcome?.isError === false && retries.some(({ name }) => steps.injectedFailures.some((failure) => failure.name === name))
+}
+
+function overlaps({ invokedAt, returnedAt }: CallRecord, from: number, to: number): boolean {
+  return invokedAt < to && from < returnedAt
+}
