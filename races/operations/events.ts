@@ -10,6 +10,7 @@ import type { EventStep, ScenarioExecution } from './executor.ts'
 import { advanceClock } from './helpers.ts'
 import { acknowledges, type HistoryCall } from './history.ts'
 import { type Element, findOrder, type OrderSource } from './object-spec.ts'
+import type { ResolvedOperation } from './options.ts'
 import { createCall, type ObjectProfile } from './profile.ts'
 import type { ScenarioCall } from './scenario.ts'
 import type { CallRecord, ScenarioRun } from './scenario-run.ts'
@@ -18,11 +19,6 @@ import type { CallRecord, ScenarioRun } from './scenario-run.ts'
 export async function isReproducible(execution: ScenarioExecution, calls: readonly HistoryCall[], source: OrderSource): Promise<boolean> {
   const { parallel, backgroundSteps } = execution.steps
   const { failures } = execution.scenario
-  const place = (from: number, to: number, token: string, perform: EventStep['perform']): Element => ({
-    from,
-    to,
-    steps: [{ token, perform }],
-  })
   // Calls that have shared an invocation make one each in an order, so the same item may fail in a later one.
   const beginnings = (failures.length === 0 ? [0] : [0, 1, 2]).flatMap((shift): EventStep[] => {
     const shifted = failures.map((failure) => ({ ...failure, occurrence: failure.occurrence + shift }))
@@ -34,9 +30,9 @@ export async function isReproducible(execution: ScenarioExecution, calls: readon
   const events = [
     { from: parallel.from, to: parallel.from, steps: beginnings },
     ...backgroundSteps.map(({ from, to, owner }) =>
-      place(from, to, `step${owner?.call.id}`, (steps) => steps.takeBackgroundStep(owner?.call.id)),
+      createEvent(from, to, `step${owner?.call.id}`, (steps) => steps.takeBackgroundStep(owner?.call.id)),
     ),
-    place(parallel.to, parallel.to, 'finish', (steps) => steps.endEvents()),
+    createEvent(parallel.to, parallel.to, 'finish', (steps) => steps.endEvents()),
   ]
   const interrupted = calls.map((one) => ({ ...one, alternatives: listInterruptions(one.record, execution) }))
   return (await findOrder(execution, interrupted, source, events)).kind === 'explained'
@@ -59,25 +55,28 @@ function listInterruptions(record: CallRecord, execution: ScenarioExecution): Ev
  * Returns whether plain orders have the results of a run, with these allowances:
  *
  * - A call that has failed or was aborted may come earlier, since it may have done only the work that was pending then.
- * - A call may come as late as the end of its background work, if it may be a read.
+ * - A call may come as late as the end of its background work, if it may be a read. If that work has failed, the call may be left out.
  * - A *follower* runs during such work of a *leader*, and starts none although its operation can. It shares the leader's end and failure.
  *   Either could have come first, so its result is compared in an order of its own.
  * - `advanceClock` may be left out if a call or its work was under way, since that work can renew what has expired.
  * - A synchronous call cannot wait for the first work of `setup`, and may have any result until that is done.
  *
- * @param recovery the call that has completed the work which a failure interrupted
+ * `recovery` is the call that has completed the work which a failure interrupted, and `events` are further elements of the orders.
  */
 export async function hasHarmlessEvents(
   execution: ScenarioExecution,
   calls: readonly HistoryCall[],
   source: OrderSource,
-  recovery?: CallRecord,
+  { recovery, events }: { readonly recovery?: CallRecord; readonly events?: readonly Element[] } = {},
 ): Promise<boolean> {
   const { backgroundSteps, injectedFailures } = execution.steps
   const { profile } = source
   const findEndOfWork = ({ call }: CallRecord): number => backgroundSteps.findLast(({ owner }) => owner?.call === call)?.to ?? 0
   const isUnderWay = (other: CallRecord, record: CallRecord): boolean =>
-    other !== record && other.isParallel && overlaps(record, other.invokedAt, Math.max(other.returnedAt, findEndOfWork(other)))
+    other !== record && overlaps(record, other.invokedAt, Math.max(other.returnedAt, findEndOfWork(other)))
+  const interruptsWork = (record: CallRecord): boolean =>
+    execution.calls.some((other) => isUnderWay(other, record)) ||
+    backgroundSteps.some(({ to, owner }) => owner === undefined && to > record.invokedAt)
   const late = execution.calls.filter((record) => record.isParallel && findEndOfWork(record) > 0 && mayBeStale(record, profile))
   const listLeaders = (record: CallRecord): CallRecord[] =>
     record.steps === 1 && profile.of(record.call.operation).steps > 1 && record.outcome?.isError === false && mayBeStale(record, profile)
@@ -85,27 +84,29 @@ export async function hasHarmlessEvents(
       : []
   const startedUpAt = findEndOfStartUp(execution, recovery)
   const moved = calls.map(({ record, deadline, isOptional, isResultUnknown }) => {
-    const leaders = listLeaders(record)
+    const leaders = late.includes(record) ? [record] : listLeaders(record)
     const hasFailed = injectedFailures.some(({ owner }) => leaders.some(({ context }) => context === owner))
     return {
       record,
       from: isOptional && isResultUnknown ? 0 : record.invokedAt,
-      deadline: Math.max(deadline, ...(late.includes(record) ? [record] : leaders).map(findEndOfWork)),
-      isOptional: isOptional || hasFailed || (record.advancesClock === true && execution.calls.some((other) => isUnderWay(other, record))),
+      deadline: Math.max(deadline, ...leaders.map(findEndOfWork)),
+      isOptional: isOptional || hasFailed || (record.advancesClock === true && record.isParallel && interruptsWork(record)),
       isResultUnknown: isResultUnknown || (record.isSynchronous === true && record.call.id > 0 && record.invokedAt < startedUpAt),
     }
   })
   const followers = moved.filter(({ record }) => listLeaders(record).length > 0)
   for (const compared of [moved.filter((one) => !followers.includes(one)), ...followers.map((one) => [one])]) {
     const history = moved.map((one) => (compared.includes(one) ? one : { ...one, isResultUnknown: true }))
-    if ((await findOrder(execution, history, source)).kind !== 'explained') return false
+    if ((await findOrder(execution, history, source, events)).kind !== 'explained') return false
   }
   return true
 }
 
 /** Returns whether a call may be a read. An acknowledgement or a new ID instead tells the caller that the call has had its effect. */
 function mayBeStale(record: CallRecord, profile: ObjectProfile): boolean {
-  return !acknowledges(record, profile) && !profile.of(record.call.operation).neverRepeats
+  const { neverRepeats, isCached = false } = profile.of(record.call.operation)
+  const result = record.outcome?.result
+  return !neverRepeats && (!acknowledges(record, profile) || (isCached && result !== null && result !== true))
 }
 
 /** Returns the moment at which the first work of `setup` has ended, or 0 if that was before the clients started. */
@@ -120,19 +121,30 @@ function findEndOfStartUp({ scenario, steps, timers }: ScenarioExecution, recove
 }
 
 /**
- * Lists the calls that might complete the work which a failure has interrupted. They have no arguments, so the object must have kept
- * that work. If it was background work, they are a wait and any operation. If a call got through some items, it is that call again.
+ * Lists the calls that might complete the work which a failure has interrupted. They have no arguments, so the object must have kept that
+ * work. If it was background work, they are a wait and any operation. A failed call may be repeated if it got through some items, or has
+ * only cancelled a timer. Otherwise its repetition would hide a flag that it has left set.
  */
-export function listRecoveries({ plan, steps, calls }: ScenarioExecution, waitMs: number): ScenarioCall[] {
+export async function listRecoveries(
+  execution: ScenarioExecution,
+  calls: readonly HistoryCall[],
+  source: OrderSource,
+  waitMs: number,
+): Promise<ScenarioCall[]> {
+  const { injectedFailures, invocations, backgroundSteps } = execution.steps
   const wait = { name: 'a wait', domains: [], body: () => advanceClock(Math.max(1, Math.ceil(waitMs))) }
-  const operations = steps.injectedFailures.flatMap(({ name, at, owner }) => {
-    const record = calls.find(({ context }) => context === owner)
-    const isLeftBehind = record?.outcome?.isError === false && steps.backgroundSteps.some((step) => step.owner?.call === record.call)
-    if (record === undefined || record.returnedAt < at || isLeftBehind) return [wait, ...plan.operations]
+  const unsettled = createEvent(0, 0, 'unsettled', (steps) => (steps.skipsSettling = true))
+  const operations: ResolvedOperation[] = []
+  for (const { name, at, owner } of injectedFailures) {
+    const record = execution.calls.find(({ context }) => context === owner)
     const isOwn = (one: { name: string; owner: unknown }): boolean => one.name === name && one.owner === owner
-    const hasProgressed = steps.invocations.filter(isOwn).length > steps.injectedFailures.filter(isOwn).length
-    return record.outcome?.isError && hasProgressed ? [record.call.operation] : []
-  })
+    const isLeftBehind = record?.outcome?.isError === false && backgroundSteps.some((step) => step.owner?.call === record.call)
+    if (record === undefined || record.returnedAt < at || isLeftBehind) operations.push(wait, ...execution.plan.operations)
+    else if (record.outcome?.isError && record.call.args.length === 0) {
+      const hasProgressed = invocations.filter(isOwn).length > injectedFailures.filter(isOwn).length
+      if (hasProgressed || (await hasHarmlessEvents(execution, calls, source, { events: [unsettled] }))) operations.push(record.call.operation)
+    }
+  }
   return [...new Set(operations)].filter(({ domains }) => domains.length === 0).map((operation) => createCall(operation))
 }
 
@@ -140,6 +152,10 @@ export function listRecoveries({ plan, steps, calls }: ScenarioExecution, waitMs
 export function hasRetried({ steps }: ScenarioExecution, { outcome, invokedAt, quietAt }: CallRecord): boolean {
   const retries = steps.invocations.filter((one) => invokedAt < one.invokedAt && one.invokedAt < quietAt)
   return outcome?.isError === false && retries.some(({ name }) => steps.injectedFailures.some((failure) => failure.name === name))
+}
+
+function createEvent(from: number, to: number, token: string, perform: EventStep['perform']): Element {
+  return { from, to, steps: [{ token, perform }] }
 }
 
 function overlaps({ invokedAt, returnedAt }: CallRecord, from: number, to: number): boolean {

@@ -9,7 +9,7 @@ import { listHistoryCalls } from './history.ts'
 import { findOrder, type OrderSource } from './object-spec.ts'
 import type { OperationsPlan } from './options.ts'
 import type { ObjectProfile } from './profile.ts'
-import { createScenario, encodeReplay, listCalls, type ObjectScenario } from './scenario.ts'
+import { createScenario, encodeReplay, listCalls, type ObjectScenario, type ScenarioCall } from './scenario.ts'
 import { type CallRecord, isRunningAt } from './scenario-run.ts'
 import { OrderTrie, SequentialRun } from './sequential-runs.ts'
 import { checkWithSpec } from './spec-verdict.ts'
@@ -97,22 +97,22 @@ export class ScenarioJudge {
     if (execution.calls.some((one) => !one.outcome && !ignored.has(one) && !profile.of(one.call.operation).waker)) return false
     const source = this.#createSource(execution.scenario)
     const calls = listHistoryCalls(execution, this.#plan, profile, ignored)
-    const isHarmless = (await hasHarmlessEvents(execution, calls, source)) || (await this.#recovers(execution, ignored))
+    const isHarmless = (await hasHarmlessEvents(execution, calls, source)) || (await this.#recovers(execution, ignored, await listRecoveries(execution, calls, source, this.#executor.latencyMs)))
     return isHarmless && isReproducible(execution, calls, source)
   }
 
   /** Returns whether one more call at the end of a run completes the work that a failure has interrupted. */
-  async #recovers(execution: ScenarioExecution, ignored: ReadonlySet<CallRecord>): Promise<boolean> {
+  async #recovers(execution: ScenarioExecution, ignored: ReadonlySet<CallRecord>, recoveries: readonly ScenarioCall[]): Promise<boolean> {
     const { scenario, schedule } = execution
     const ignoredIds = [...ignored].map(({ call }) => call.id)
-    for (const call of listRecoveries(execution, this.#executor.latencyMs)) {
+    for (const call of recoveries) {
       const longer = createScenario({ ...scenario, suffix: [...scenario.suffix, call] })
       const run = await this.#executor.runScenario(longer, new ReplayStrategy(schedule))
       const recovery = run.calls.findLast((record) => record.call.id > 0) as CallRecord
       if (!hasRetried(run, recovery) || listDirectSymptoms(run).length > listDirectSymptoms(execution).length) continue
       const unknown = run.calls.filter((record) => record === recovery || ignoredIds.includes(record.call.id))
       const calls = listHistoryCalls(run, this.#plan, this.#profile, new Set(unknown))
-      if (await hasHarmlessEvents(run, calls, this.#createSource(scenario, call.operation.name), recovery)) return true
+      if (await hasHarmlessEvents(run, calls, this.#createSource(scenario, call.operation.name), { recovery })) return true
     }
     return false
   }

@@ -20,6 +20,8 @@ export interface OperationTraits {
   mutates?: boolean
   /** Whether each of several calls in a row has another result, as with new IDs. */
   neverRepeats?: boolean
+  /** Whether only the first of several calls in a row has steps, as with a cache. */
+  isCached?: boolean
   /** Whether it has steps, or waits, so that another call can overlap it. */
   takesTime?: boolean
   entersSection?: boolean
@@ -69,7 +71,10 @@ export class ObjectProfile {
       for (const first of this.#operations) {
         const { calls } = await this.#run([first, second, first, first, second].map((operation, index) => createCall(operation, index + 1)))
         this.of(first).mutates ||= formatResult(calls[1]) !== formatResult(alone)
-        if (first === second) this.of(first).neverRepeats = new Set(calls.slice(0, 5).map(formatResult)).size === 5
+        if (first !== second) continue
+        const repeated = calls.filter(({ call }) => call.id > 0)
+        this.of(first).neverRepeats = new Set(repeated.map(formatResult)).size === repeated.length
+        this.of(first).isCached = repeated.every(({ steps }, index) => steps > 1 === (index === 0))
       }
     }
   }

@@ -157,6 +157,8 @@ export class ScenarioRun {
   /** The moments between which the clients ran. */
   readonly parallel: { from: number; to: number } = { from: 0, to: 0 }
   hasSection = false
+  /** Whether `settle` does nothing. */
+  skipsSettling = false
   /** Whether a timer within `latencyMs` was withheld because the scenario has no early timers. */
   hasWithheldTimer = false
   /** Whether a call was given up on; see `Patience`. */
@@ -259,7 +261,7 @@ export class ScenarioRun {
     const isWork = ({ dueMs = 0, isOptional, periodMs, repeats }: PendingStep): boolean =>
       dueMs <= horizonMs && (periodMs === undefined ? !isOptional?.() : !repeats)
     const hasWork = (): boolean => this.run.hasPendingSteps(isWork)
-    if (hasWork()) await this.#drain(hasWork)
+    if (!this.skipsSettling && hasWork()) await this.#drain(hasWork)
   }
 
   /** Runs the clients until all have finished or are blocked. */
