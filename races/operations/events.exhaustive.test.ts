@@ -125,6 +125,46 @@ describe('background work', () => {
       }),
   )
 
+  testForms('a cache whose loads are effects', { 'starts a load for each stale call': /^get \| get: effect load/ }, (bug) =>
+    listFindings({
+      setup: () => ({
+        value: '',
+        until: 0,
+        isLoading: false,
+        load: fallible(async () => 'row', 'load', { effect: true }),
+        enqueue: createQueue(),
+      }),
+      operations: {
+        get: (cache) => {
+          const load = async () => Object.assign(cache, { value: await cache.load(), until: Date.now() + 60_000 }).value
+          if (cache.value === '') return cache.enqueue(async () => cache.value || load())
+          if (Date.now() < cache.until || cache.isLoading) return cache.value
+          cache.isLoading = bug === undefined
+          void load()
+            .catch(() => {})
+            .then(() => Object.assign(cache, { isLoading: false }))
+          return cache.value
+        },
+        peek: ({ value }) => value,
+        expire,
+      },
+      schedules: 1500,
+    }),
+  )
+
+  testForms('a token that a timer renews', { 'is discarded if that fails': /login fails: get returns/ }, (bug) =>
+    listFindings({
+      setup() {
+        const [state, login] = [{ token: 'first' }, fallible(async () => 'second', 'login')]
+        const renew = () => login().catch(() => (bug ? 'none' : state.token))
+        setInterval(async () => Object.assign(state, { token: await renew() }), 50_000)
+        return state
+      },
+      operations: { get: ({ token }) => token, expire },
+      schedules,
+    }),
+  )
+
   testForms('a generator of IDs', { 'counts an ID only once it is saved': /: next returns/ }, (bug) =>
     listFindings({
       setup: () => ({ last: 0 }),
@@ -289,6 +329,29 @@ describe('a callback that fails after a part of the work', () => {
           schedules,
         }),
     )
+
+  testForms('a flush that cancels its timer', { 'stays busy': /send fails: observe/ }, (bug) =>
+    listFindings({
+      setup() {
+        const state = { sent: [] as number[], pending: [] as number[], isBusy: false }
+        const [enqueue, send] = [createQueue(), fallible(async (batch: number[]) => state.sent.push(...batch), 'send')]
+        const timer = setTimeout(() => flush().catch(() => {}), 100)
+        const flush = () =>
+          enqueue(async () => {
+            clearTimeout(timer)
+            state.isBusy = bug !== undefined
+            const batch = [...state.pending]
+            await send(batch)
+            Object.assign(state, { isBusy: false }).pending.splice(0, batch.length)
+          })
+        state.pending.push(1)
+        return { state, flush }
+      },
+      operations: { flush: ({ flush }) => flush() },
+      observe: ({ state }) => state,
+      schedules,
+    }),
+  )
 
   testForms(
     'a transfer',

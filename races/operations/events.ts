@@ -142,7 +142,8 @@ export async function listRecoveries(
     if (record === undefined || record.returnedAt < at || isLeftBehind) operations.push(wait, ...execution.plan.operations)
     else if (record.outcome?.isError && record.call.args.length === 0) {
       const hasProgressed = invocations.filter(isOwn).length > injectedFailures.filter(isOwn).length
-      if (hasProgressed || (await hasHarmlessEvents(execution, calls, source, { events: [unsettled] }))) operations.push(record.call.operation)
+      if (hasProgressed || (await hasHarmlessEvents(execution, calls, source, { events: [unsettled] })))
+        operations.push(record.call.operation)
     }
   }
   return [...new Set(operations)].filter(({ domains }) => domains.length === 0).map((operation) => createCall(operation))

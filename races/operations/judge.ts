@@ -97,7 +97,9 @@ export class ScenarioJudge {
     if (execution.calls.some((one) => !one.outcome && !ignored.has(one) && !profile.of(one.call.operation).waker)) return false
     const source = this.#createSource(execution.scenario)
     const calls = listHistoryCalls(execution, this.#plan, profile, ignored)
-    const isHarmless = (await hasHarmlessEvents(execution, calls, source)) || (await this.#recovers(execution, ignored, await listRecoveries(execution, calls, source, this.#executor.latencyMs)))
+    const isHarmless =
+      (await hasHarmlessEvents(execution, calls, source)) ||
+      (await this.#recovers(execution, ignored, await listRecoveries(execution, calls, source, this.#executor.latencyMs)))
     return isHarmless && isReproducible(execution, calls, source)
   }
 

@@ -14,6 +14,7 @@ import {
   type Instruction,
   isLinearizable,
   isSemaphoreHistory,
+  listFinalStates,
   type Phases,
   type Program,
   type Programs,
@@ -98,12 +99,15 @@ function createSemaphore(pauses: readonly string[]): Subject<{ permits: number; 
   }
 }
 
-/** Asserts that the judge agrees with `isCorrect` on random runs of each scenario, and returns the verdicts that have occurred. */
+/**
+ * Asserts that the judge agrees with `isCorrect` on random runs of each scenario, and returns the verdicts that have occurred.
+ * @param isCorrect returns `undefined` if either verdict is allowed
+ */
 async function compareRuns<App>(
   subject: Subject<App>,
   outlines: readonly Outline[],
   seed: number,
-  isCorrect: (history: TimedCall[]) => boolean,
+  isCorrect: (history: TimedCall[]) => boolean | undefined,
 ): Promise<Set<boolean>> {
   const plan = resolveOperationsOptions(subject as GivenOperationsOptions, [])
   const executor = new ScenarioExecutor(plan, [])
@@ -127,7 +131,7 @@ async function compareRuns<App>(
             result: outcome && String(outcome.value),
           }))
           const passes = (await judge.findFailure(execution, () => true)) === null
-          expect(passes, `${encodeReplay(scenario, execution.schedule)} ${JSON.stringify(history)}`).toBe(isCorrect(history))
+          expect(passes, `${encodeReplay(scenario, execution.schedule)} ${JSON.stringify(history)}`).toBe(isCorrect(history) ?? passes)
           verdicts.add(passes)
         }
       }
@@ -217,6 +221,28 @@ describe('the judge agrees with the enumeration of all orders', () => {
         await compareObjectRuns(programs, outlines, seed)
       }),
       { numRuns: effort(16), endOnFailure: true },
+    )
+  })
+
+  test('on random objects whose calls return at once, and leave their updates to the background', async () => {
+    const anyUpdate = fc.tuple(anyCell, anyValue).map(([cell, value]) => [read(cell), pause, write(cell, value)])
+    const program = anyUpdate.map((update) => unlocked(read(0), pause, ...update))
+    await fc.assert(
+      fc.asyncProperty(program, program, generateOutlines('a', 'b'), fc.nat(), async (a, b, outlines, seed) => {
+        const programs: Programs = { a, b, observe }
+        const start = (one: Program) => (object: Cells) => {
+          void runProgram(one, object)
+          return object.cells[0]
+        }
+        await compareRuns({ ...createObject({}), operations: { a: start(a), b: start(b) } }, outlines, seed, (history) => {
+          const states = listFinalStates(history.slice(0, -1).map(({ name }) => programs[name] as Program))
+          // A call may return a stale value, but no update may be lost.
+          if (!states.includes(history.at(-1)?.result as string)) return false
+          const atomic = (one: Program): Program => ({ ...one, returnsFirstRead: true })
+          return isLinearizable({ a: atomic(a), b: atomic(b), observe }, history) || undefined
+        })
+      }),
+      { numRuns: effort(8), endOnFailure: true },
     )
   })
 

@@ -15,6 +15,8 @@ export interface Program {
   readonly instructions: readonly Instruction[]
   /** Whether it holds the object's only lock, and so blocks while another call does. */
   readonly isLocked: boolean
+  /** Whether it returns only its first read. */
+  readonly returnsFirstRead?: boolean
 }
 
 /** The operations of an object, by name. */
@@ -50,7 +52,7 @@ interface Client {
 const firstFrame: Frame = { position: 0, reads: [] }
 
 /** Runs a call until its next pause or its end, and modifies `cells`. */
-function advance({ instructions }: Program, frame: Frame, cells: number[]): Frame {
+function advance({ instructions, returnsFirstRead }: Program, frame: Frame, cells: number[]): Frame {
   const reads = [...frame.reads]
   let { position } = frame
   for (const instruction of instructions.slice(position)) {
@@ -61,7 +63,7 @@ function advance({ instructions }: Program, frame: Frame, cells: number[]): Fram
     else if (instruction.kind === 'write') cells[instruction.cell] = register + instruction.value
     else if (register >= instruction.value) return { position, reads, result: `Error: found ${register}` }
   }
-  return { position, reads, result: reads.join() }
+  return { position, reads, result: (returnsFirstRead ? reads.slice(0, 1) : reads).join() }
 }
 
 /** Runs a whole call, modifies `cells`, and returns its result or its error as text. */
@@ -86,6 +88,16 @@ export function isLinearizable(programs: Programs, history: readonly TimedCall[]
   return hasOrder(history, [0, 0], (state, { name, result }) => {
     const cells = [...state]
     return runAtomically(programs[name] as Program, cells) === result ? cells : undefined
+  })
+}
+
+/** Lists the final states of all orders of whole calls, regardless of real time. */
+export function listFinalStates(programs: readonly Program[], state: readonly number[] = [0, 0]): string[] {
+  if (programs.length === 0) return [state.join()]
+  return programs.flatMap((program, index) => {
+    const cells = [...state]
+    runAtomically(program, cells)
+    return listFinalStates(programs.toSpliced(index, 1), cells)
   })
 }
 
