@@ -13,6 +13,7 @@ import { raftCases } from './raft-cases.ts'
 import { listReplayCases } from './replay-cases.ts'
 import { listRuntimeCases } from './runtime-cases.ts'
 import { designCases, editedModelCases } from './small-model-cases.ts'
+import { applications } from './subjects/applications.ts'
 import { handlers } from './subjects/handlers.ts'
 import { locks } from './subjects/locks.ts'
 import { objects } from './subjects/objects.ts'
@@ -31,7 +32,7 @@ import { listWorkloadCases } from './workload-cases.ts'
 const onNode: readonly CorpusCase[] = [
   ...[...locks, ...reportedLocks].flatMap(listLockCases),
   ...[...objects, ...reportedObjects].flatMap(listObjectCases),
-  ...[...racePrograms, ...handlers, ...reportedPrograms].flatMap(listRaceCases),
+  ...[...racePrograms, ...handlers, ...applications, ...reportedPrograms].flatMap(listRaceCases),
   ...[...packages, ...reportedPackages].flatMap(listOperationsCases),
   ...suiteCases,
   ...systems.flatMap((subject) => listSystemCases(subject)),
