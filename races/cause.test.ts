@@ -22,6 +22,22 @@ function explain(resource: string, lines: readonly string[], ...serial: string[]
 }
 
 describe('findCause', () => {
+  it('blames the read-back of an atomic update, and not an earlier read, if only results differ', () => {
+    const read = (call: string, n: number): string => `${call}: select n from t where id = 1 → [ { n: ${n} } ]`
+    const add = (call: string): string => `${call}: update t set n = n + 1 where id = 1 → 1 row`
+    const run = (call: string, n: number): string[] => [read(call, n), add(call), read(call, n + 1)]
+    const serial = [
+      { order: ['ann', 'bob'], log: parseLog('postgres/', [...run('ann', 0), ...run('bob', 1)]) },
+      { order: ['bob', 'ann'], log: parseLog('postgres/', [...run('bob', 0), ...run('ann', 1)]) },
+    ]
+    const log = parseLog('postgres/', [read('ann', 0), add('ann'), ...run('bob', 1), read('ann', 2)])
+    expect(findCause(log, serial, [], ['ann'], new Map())).toMatchObject({
+      sentence: 'ann changed t at step 2 and read it back at step 6, after bob changed it at step 4',
+      remedy: expect.stringContaining('RETURNING'),
+    })
+    expect(findCause(log, serial, [], ['ann'])?.sentence).toBe('ann read t at step 1, and bob changed it at step 4')
+  })
+
   it('ignores sessions, generated values, audit rows and other rows of the table', () => {
     const listReads = (id: number, user: string): string[] => [
       `ann: select used_by from coupons where code = 'FREE' → [ { used_by: ${user} } ]`,

@@ -7,7 +7,7 @@
 import { memoize, sortBy, uniqBy } from '../core/collections.ts'
 import { getOrMake } from '../core/get-or-make.ts'
 import { clip, visible } from '../core/text/text.ts'
-import { isShortened, listSteps } from './format-schedule.ts'
+import { clipAtWord, isShortened, listSteps } from './format-schedule.ts'
 import type { SerialOutcome } from './oracle/serial-oracle.ts'
 import { conflicts, type Footprint } from './scheduler/footprint.ts'
 import type { RaceLogEntry } from './scheduler/types.ts'
@@ -20,6 +20,8 @@ export interface RaceCause {
   readonly steps: readonly RaceLogEntry[]
   /** The steps of other conflicts, which a report shows too in case the sentence has named the wrong one. */
   readonly related: readonly RaceLogEntry[]
+  /** A sentence that says how to remove this cause, if its kind has a usual fix. */
+  readonly remedy?: string | undefined
 }
 
 type SerialLog = Pick<SerialOutcome, 'order' | 'log'>
@@ -65,6 +67,13 @@ interface Conflict {
   readonly isConfirmed: boolean
 }
 
+const remedies: Readonly<Record<'abort' | 'readBack', string>> = {
+  abort: 'Retry the transaction after this error, or refuse the call as a conflict, such as with status 409.',
+  readBack: 'If a call must return the value that it has written, take it from the write itself, as with RETURNING.',
+}
+/** The errors with which PostgreSQL, MariaDB and MongoDB abort a transaction that conflicts with another. */
+const serializationError: RegExp = /could not serialize|record has changed since last read|write ?conflict/i
+const maxErrorWidth: number = 160
 const maxSubjectWidth: number = 60
 /** The number of tables, keys or files whose conflicts a report shows. */
 const maxRelatedConflicts: number = 4
@@ -81,6 +90,7 @@ const unchangedResults: Readonly<Record<StepAccess['kind'], RegExp>> = {
  * Returns the cause of a race, or `undefined` if the schedule does not show one.
  * @param differing the lowercase names of the tables, keys and files that differ from the serial orders
  * @param differingCalls the calls that may contribute to the difference in ways that their steps do not show, such as their results
+ * @param failures if the data and effects are right, the calls that fail only in this schedule, each with a predicate such as `threw`
  * @internal
  */
 export function findCause(
@@ -88,6 +98,7 @@ export function findCause(
   serial: readonly SerialLog[],
   differing: readonly string[],
   differingCalls: readonly string[] = [],
+  failures?: ReadonlyMap<string, string>,
 ): RaceCause | undefined {
   const entries = listSteps(log)
   const steps = entries.map((entry, i): Step => {
@@ -106,10 +117,14 @@ export function findCause(
   const ranked = rankConflicts(steps, serial, differing, differingCalls)
   const indirect = explainIndirectRead(steps, serial, differing, differingCalls)
   const collision = explainCollision(steps, serial)
+  const abort = failures && explainAbort(steps, failures)
+  const readBack = failures?.size === 0 ? explainReadBack(steps, serial) : undefined
   const found =
     explainDeadlock(steps) ??
     explainFault(steps) ??
     explainExpiry(steps) ??
+    abort ??
+    readBack ??
     (ranked[0] && explainConflict(ranked[0])) ??
     collision ??
     indirect ??
@@ -120,7 +135,8 @@ export function findCause(
   const others = uniqBy(ranked, ({ subject }) => subject).slice(0, maxRelatedConflicts)
   const related = [...others.flatMap(({ step, write }) => [step.at, write.at]), ...(collision ?? []), ...(indirect ?? [])]
   const select = (wanted: readonly unknown[]): RaceLogEntry[] => entries.filter((_, i) => wanted.includes(i + 1))
-  return { sentence: visible(sentence), steps: select(numbers), related: select(related) }
+  const remedy = found === abort ? remedies.abort : found === readBack ? remedies.readBack : undefined
+  return { sentence: visible(sentence), steps: select(numbers), related: select(related), remedy }
 }
 
 /** Returns the step that a database has aborted to end a deadlock. */
@@ -195,6 +211,35 @@ function explainExpiry(steps: readonly Step[]): StatedCause | undefined {
     const use = key && steps.findLast((step) => step.at < at && (step.committedAt ? step.writes : step.reads).includes(key))
     if (use && listLaterSteps(steps, use.call, at).length > 0)
       return [`${describeStep(use, key)}, and it expired early at step ${at}`, use.at, at]
+  }
+  return undefined
+}
+
+/** Explains the failure of a call by a serialization error, if that is the last error that the call has received. */
+function explainAbort(steps: readonly Step[], failures: ReadonlyMap<string, string>): StatedCause | undefined {
+  for (const [call, failure] of failures) {
+    const step = steps.findLast((one) => one.call === call && one.result?.startsWith('error: '))
+    const error = step?.result?.slice('error: '.length) ?? ''
+    if (step === undefined || !serializationError.test(error)) continue
+    const subject = /^commit/i.test(step.text) ? 'commit' : 'transaction'
+    return [`${call} ${failure} after its ${subject} failed at step ${step.at} with "${clipAtWord(error, maxErrorWidth)}"`, step.at]
+  }
+  return undefined
+}
+
+/**
+ * Explains a wrong result by a read that follows its call's own write, and sees a later write of another call. The stale reads of such a
+ * schedule are less telling, since they have not damaged the data.
+ */
+function explainReadBack(steps: readonly Step[], serial: readonly SerialLog[]): StatedCause | undefined {
+  for (const { shape, step, write, subject, isConfirmed } of listConflicts(steps, serial, [])) {
+    if (!isConfirmed || (shape !== 'lateRead' && shape !== 'partialRead') || step.writes.length > 0) continue
+    const own = steps.findLast(
+      (one) => one.call === step.call && (one.committedAt ?? step.at) < (write.committedAt as number) && one.writes.includes(subject),
+    )
+    if (own === undefined || !isSameRow(step, own)) continue
+    const sentence = `${describeStep(own, subject)} and read it back at step ${step.at}, after ${write.call} changed it at step ${write.at}`
+    return [sentence, own.at, step.at, write.at]
   }
   return undefined
 }

@@ -87,6 +87,7 @@ class RaceSearch {
   /** The number of concurrent schedules so far, and how many of them were samples. */
   #schedules = 0
   #samples = 0
+  #serialRuns = 0
   /** The number of schedules at which the search ends, once it has found a race. */
   #lastSchedule: number = Number.POSITIVE_INFINITY
   #deadlineMs: number = Number.POSITIVE_INFINITY
@@ -102,7 +103,10 @@ class RaceSearch {
   constructor(options: AnyRaceOptions, executor: RaceExecutor, coverage: SearchCoverage) {
     this.#options = options
     this.#executor = executor
-    this.#oracle = new SerialOracle(options, executor)
+    this.#oracle = new SerialOracle(options, executor, () => {
+      this.#serialRuns++
+      this.#reportProgress()
+    })
     this.#coverage = coverage
   }
 
@@ -241,8 +245,15 @@ class RaceSearch {
     return (await this.#attempt(new ReplayStrategy(simplest), {}, !problem.isMinor)) ?? found
   }
 
+  /** Counts the samples apart from the schedules, as the result does. */
+  #reportProgress(): void {
+    const samples = this.#samples === 0 ? '' : ` and ${plural(this.#samples, 'sample')}`
+    const work = `${plural(this.#schedules - this.#samples, 'schedule')}${samples}, ${plural(this.#serialRuns, 'serial run')} to learn the correct outcomes`
+    this.#options.onProgress?.(this.#found === undefined ? work : `${work}; examining a race`)
+  }
+
   async #attempt(strategy: SchedulingStrategy, settings: ExecutionSettings = {}, ignoresMinor = false): Promise<FailedExecution | null> {
-    this.#options.onProgress?.(`${plural(this.#schedules, 'schedule')}${this.#found === undefined ? '' : '; examining a race'}`)
+    this.#reportProgress()
     const execution = await this.#executor.execute(strategy, { ...settings, expiryLimitMs: this.#oracle.expiryLimitMs })
     this.#judged = execution
     const problem = await this.#oracle.findProblem(execution, ignoresMinor)
@@ -273,7 +284,7 @@ class RaceSearch {
         ? ['A key expires early here, as it does if a call pauses or the key is old. Set maxPause: 0 to rule that out.']
         : []),
       ...(outcome.clock.mayShareDates ? ['The calls start together here, and may read the same time from the clock.'] : []),
-      ...this.#oracle.notes,
+      ...this.#oracle.listNotes(true),
     ]
     const serial = this.#oracle.serialOutcomes
     return { problem, fault: run.fault?.kind, log: run.log, outcome: this.#oracle.restrict(outcome), serial, replay, schedules, notes }

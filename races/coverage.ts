@@ -159,7 +159,7 @@ export class SearchCoverage extends RunCaveats {
       ...this.assumptions,
       ...oracle.warnings,
     ]
-    const notes = [...new Set([...this.notes, ...this.untested, ...warnings, ...oracle.notes])]
+    const notes = [...new Set([...this.notes, ...this.untested, ...warnings, ...oracle.listNotes(false)])]
     const isComplete = gaps.length === 0 && !this.#hasSkippedTimer
     const exhausted = searched.exhausted && isComplete
     if (requireExhaustive && !exhausted)

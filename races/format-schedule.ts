@@ -70,11 +70,19 @@ function formatStep(
   const parts = [
     clip(text, widths.text),
     ...listRemarks(steps, index),
-    ...(result === undefined ? [] : [`→ ${clip(result, widths.result)}`]),
+    ...(result === undefined
+      ? []
+      : [`→ ${result.startsWith('error: ') ? clipAtWord(result, maxWidths.whole.result) : clip(result, widths.result)}`]),
     ...(location === undefined ? [] : [` at ${location}`]),
   ]
   const width = Math.max(...steps.map((step) => step.call.length))
   return visible(`${String(index + 1).padStart(4)}  ${call.padEnd(width)}  ${parts.join(' ')}`)
+}
+
+/** Like `clip`, but drops the word that it would cut, unless that is long. */
+export function clipAtWord(text: string, max: number): string {
+  const clipped = clip(text, max)
+  return clipped === text ? text : clipped.replace(/ \S{0,40}…$/, ' …')
 }
 
 /** Returns the phrases that follow the text of a step: the step that it answers or continues, and whether it waits. */

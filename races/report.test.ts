@@ -56,6 +56,61 @@ describe('the report of a race', () => {
   )
 })
 
+describe('a status of 500 that only a concurrent schedule has', () => {
+  const setup = () => {
+    let active = 0
+    const conflict = new Error('could not serialize access due to read/write dependencies among transactions')
+    const commit = controlled(async () => (active > 1 ? Promise.reject(conflict) : 200), 'commit')
+    return async () => {
+      active++
+      const status = await commit().catch(() => 500)
+      active--
+      return { status }
+    }
+  }
+  const handle = (run: ReturnType<typeof setup>) => run()
+  const options = { setup, calls: { phone: handle, laptop: handle } }
+
+  it('is reported with the failed commit, and without the advice to give check', async () => {
+    const { message } = await raceOf(checkRaces({ ...options, observe: () => 'unchanged' }))
+    expect(message).toMatch(/^Race: \w+ answered with status 500 after its commit failed at step \d with "could not .* transactions"\n/)
+    expect(message).toContain('note: Retry the transaction')
+    expect(message).not.toContain('give check')
+  })
+
+  it('is a warning if check does not read the results', async () => {
+    const { warnings } = await checkRaces({ ...options, check: () => true })
+    expect(warnings).toEqual([expect.stringContaining('answer laptop and phone with a 5xx status')])
+    expect((await checkRaces({ ...options, check: (_, { phone, laptop }) => Boolean(phone && laptop) })).warnings).toEqual([])
+  })
+})
+
+describe('the report of right data with wrong results', () => {
+  it('says so first, and has the remedy before the schedule', async () => {
+    const setup = () => {
+      const counter = {
+        n: 0,
+        add: controlled(async () => void counter.n++, 'add'),
+        get: controlled(async (): Promise<number> => counter.n, 'get'),
+      }
+      return counter
+    }
+    const next = ({ add, get }: ReturnType<typeof setup>) => add().then(get)
+    const { message } = await raceOf(checkRaces({ setup, calls: { ann: next, bob: next }, observe: ({ n }) => n }))
+    expect(message).toMatch(/^Race: (only the results differ:|the data and effects are right).*results: \{ ignore: true \}\n\n {3}1 /s)
+  })
+})
+
+describe('the progress of a search', () => {
+  it('counts the serial runs, and no more schedules than the result', async () => {
+    const lines: string[] = []
+    const read = (app: App) => app.read().then(app.read)
+    const { schedules } = await checkRaces({ setup: createApp, calls: { a: read, b: read }, onProgress: (text) => lines.push(text) })
+    expect(lines[0]).toBe('0 schedules, 1 serial run to learn the correct outcomes')
+    expect(Math.max(...lines.map((line) => Number.parseInt(line, 10)))).toBe(schedules)
+  })
+})
+
 describe('the report of a large application', () => {
   it('starts with the cause, and keeps its steps in a shortened schedule', { tags: 'slow' }, async () => {
     const audit = controlled(async (_line: number) => {}, 'audit')
@@ -92,7 +147,7 @@ describe('the report of a large application', () => {
       Object.assign(row as object, { stock: stock - 1 })
     }
     const { message } = await raceOf(checkRaces({ setup, calls: { first: sell, second: sell }, observe: (rows) => rows }))
-    expect(message).toContain('this schedule: observed = [ { id: 1, stock: 9 }, … ] (2 rows)')
+    expect(message).toContain('this schedule: observed = [ { id: 1, stock: 9, … }, … ] (2 rows)')
     expect(message.match(/update observed/g)).toHaveLength(2)
     expect(message).toMatch(/select … from settings.*other steps; the option html/s)
     expect(message.length).toBeLessThan(4000)

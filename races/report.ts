@@ -5,11 +5,12 @@ import { thrownText } from '../core/errors.ts'
 import { plural } from '../core/text/quantities.ts'
 import { clip, visible } from '../core/text/text.ts'
 import { findCause, findDeadlockVictim, type RaceCause } from './cause.ts'
-import { formatBriefSchedule } from './format-schedule.ts'
+import { clipAtWord, formatBriefSchedule } from './format-schedule.ts'
 import { isEffectName } from './oracle/effects.ts'
 import { formatDifference } from './oracle/format-outcome.ts'
 import { errorOf, type RaceOutcome } from './oracle/outcome.ts'
 import { isWithinPath, type OutcomeDifference } from './oracle/outcome-pattern.ts'
+import { listNewServerErrors, listStatuses } from './oracle/refusal.ts'
 import type { RaceProblem, SerialOutcome } from './oracle/serial-oracle.ts'
 import type { RaceFaultKind } from './scheduler/faults.ts'
 import type { RaceLogEntry } from './scheduler/types.ts'
@@ -100,6 +101,8 @@ interface RaceSummary {
   /** The outcome of the schedule, followed by those of the serial orders. */
   readonly outcomes: readonly string[]
   readonly notes: readonly string[]
+  /** The notes that the text shows before the schedule, because the reader may need no more than them. */
+  readonly leadingNotes?: readonly string[]
 }
 
 const maxSerialLines = 6
@@ -119,6 +122,15 @@ const faultPhrases: Readonly<Record<RaceFaultKind, string>> = {
 function summarizeRace(report: RaceReport): RaceSummary {
   const { problem, log } = report
   const victim = findDeadlockVictim(log)?.call
+  const failures = listFailures(report)
+  const differingCalls = findClosestOrder(report).flatMap(({ pattern }) => {
+    const paths = pattern.listDifferingPaths(report.outcome)
+    // The steps do not show what a call keeps in memory, or what it puts into a file or a request.
+    const isOpaque = problem.kind !== 'outcome' || paths.some((path) => /^(observed|effect|file)\b/.test(path))
+    return Object.keys(report.outcome.results).filter((name) => isOpaque || paths.some((path) => isWithinPath(path, name)))
+  })
+  const differing = listDifferingData(report, report.serial)
+  const cause = findCause(log, report.serial, differing, differingCalls, problem.isMinor ? failures : undefined)
   const headline = match(problem)
     .with({ kind: 'stuck' }, ({ calls }) => `deadlock: ${calls.join(' and ')} cannot finish, because no remaining step can end the wait`)
     .with({ kind: 'threw' }, ({ call, cause }) => {
@@ -129,8 +141,13 @@ function summarizeRace(report: RaceReport): RaceSummary {
       return `${call} throws ${text.replace(/\s*\n\s*/g, ' ')}, which no call does in a serial order${problem.hasRightData ? '; the data and effects are right' : ''}`
     })
     .with({ kind: 'check' }, ({ message }) => `check failed: ${message}`)
-    .with({ kind: 'outcome', hasRightData: true }, () => 'the data and effects are right, but no serial order has these results')
-    .with({ kind: 'outcome' }, () => 'no serial order has this outcome')
+    .with({ kind: 'outcome' }, ({ hasRightData }) => {
+      const [failure] = failures
+      if (failure === undefined)
+        return hasRightData ? 'the data and effects are right, but no serial order has these results' : 'no serial order has this outcome'
+      const clause = `${failure.join(' ')}, which no call does in a serial order`
+      return hasRightData ? `${clause}; the data and effects are right` : `no serial order has this outcome, in which ${failure.join(' ')}`
+    })
     .exhaustive()
   const outcomes = problem.kind === 'stuck' ? [] : formatOutcomes(report)
   const { remedies: specific = [] } = problem
@@ -138,43 +155,53 @@ function summarizeRace(report: RaceReport): RaceSummary {
     ...(victim === undefined
       ? []
       : ['To avoid the deadlock, take locks in the same order in every call, or retry the aborted transaction.']),
+    ...(cause?.remedy === undefined ? [] : [cause.remedy]),
     ...specific,
-    ...(problem.kind !== 'outcome' || (problem.hasRightData && specific.length > 0)
+    // A check that accepted a server's error would only hide it.
+    ...(problem.kind !== 'outcome' || failures.size > 0 || (problem.hasRightData && specific.length > 0)
       ? []
       : outcomes.some((line) => /[:,] effect /.test(line))
         ? ['If an effect may be repeated, give it an idempotency key, match it with the option harmless, or give check.']
         : ['If this outcome is acceptable, give check to state what must hold, or observe to compare less.']),
-    ...(problem.kind === 'threw' && victim === undefined
+    ...(problem.kind === 'threw' && victim === undefined && cause?.remedy === undefined
       ? [`If this error is acceptable, give a check that reads the result of ${problem.call}.`]
       : []),
   ]
   const fault = report.fault === undefined ? '' : `${faultPhrases[report.fault]}, `
   const deadlock = victim === undefined ? '' : `a database deadlock aborts ${victim}, and `
-  const differingCalls = findClosestOrder(report).flatMap(({ pattern }) => {
-    const paths = pattern.listDifferingPaths(report.outcome)
-    // The steps do not show what a call keeps in memory, or what it puts into a file or a request.
-    const isOpaque = problem.kind !== 'outcome' || paths.some((path) => /^(observed|effect|file)\b/.test(path))
-    return Object.keys(report.outcome.results).filter((name) => isOpaque || paths.some((path) => isWithinPath(path, name)))
-  })
-  const cause = findCause(log, report.serial, listDifferingData(report, report.serial), differingCalls)
+  const hasOnlyWrongResults = problem.hasRightData === true && failures.size === 0
   return {
-    cause,
+    cause: cause && hasOnlyWrongResults ? { ...cause, sentence: `only the results differ: ${cause.sentence}` } : cause,
     headline: fault + deadlock + headline,
     outcomes,
     notes: [...new Set([...describeDifferingPaths(report), ...remedies, ...report.notes])],
+    leadingNotes: hasOnlyWrongResults ? remedies : [],
   }
 }
 
-function formatReport(report: RaceReport, { cause, headline, outcomes, difference, differing, notes }: RaceTimeline): string {
+/** Returns the calls that throw or answer with a 5xx status only in this schedule, each with a predicate that says so. */
+function listFailures({ problem, outcome, serial }: RaceReport): Map<string, string> {
+  if (problem.kind === 'threw') return new Map([[problem.call, 'threw']])
+  const names = listNewServerErrors(
+    outcome,
+    serial.map(({ pattern }) => pattern.outcome),
+  )
+  return new Map(names.map((name) => [name, `answered with status ${Math.max(...listStatuses(outcome.results[name]))}`]))
+}
+
+function formatReport(report: RaceReport, timeline: RaceTimeline): string {
+  const { cause, headline, outcomes, difference, differing, notes, leadingNotes = [] } = timeline
+  const formatNote = (note: string): string => `note: ${clipAtWord(note, maxBrief.width)}`
   const isLong = outcomes.join().length > maxBrief.characters
   return [
     cause === undefined ? `Race: ${headline}` : `Race: ${cause.sentence}\n  ${headline}`,
     ...(isLong ? difference.flatMap(formatBriefOutcome) : outcomes).map((line) => `  ${line}`),
+    ...leadingNotes.map(formatNote),
     '',
     ...formatBriefSchedule(report.log, [...(cause?.steps ?? []), ...(cause?.related ?? [])], differing),
     '',
     `replay: '${report.replay}'`,
-    ...notes.map((note) => `note: ${clip(note, maxBrief.width)}`),
+    ...notes.filter((note) => !leadingNotes.includes(note)).map(formatNote),
   ].join('\n')
 }
 

@@ -30,3 +30,10 @@ it('notes an overlap once, and warns of it unless check decides', () => {
   const overlap = [expect.stringContaining('pay seems to wait for a job')]
   expect([findings.listNotes([]), findings.listWarnings(false), findings.listWarnings(true)]).toEqual([overlap, overlap, []])
 })
+
+it('shortens a long list of generated values to the names of their fields in a report', () => {
+  const generated = new Set(['a', 'b', 'c', 'table t'].flatMap((name) => [`${name}.id`, `${name}.createdAt`]))
+  const patterns = [{ generated } as unknown as RaceOutcomePattern]
+  expect(new OracleFindings().listNotes(patterns, true)).toEqual(['8 values were treated as generated, in fields named id and createdAt.'])
+  expect(new OracleFindings().listNotes(patterns)).toEqual([expect.stringContaining([...generated].join(', '))])
+})

@@ -1,11 +1,17 @@
 /** Collects what the oracle learns beside its verdicts, and words it for a report. */
+import { joinWithAnd } from '../../core/text/quantities.ts'
 import type { LateUnlock } from '../scheduler/leases.ts'
 import { describeLateUnlock } from './late-unlock.ts'
 import type { RaceOutcomePattern } from './outcome-pattern.ts'
 
+/** The most generated values that a report lists by their paths. It shortens a longer list to as many names of fields. */
+const maxGeneratedPaths: number = 6
+
 export class OracleFindings {
   /** The calls that a schedule has refused in other words than the serial orders do. */
   readonly reworded: Set<string> = new Set()
+  /** The calls that have answered with a 5xx status only in concurrent schedules, whose `check` has not read their results. */
+  readonly unreadFailures: Set<string> = new Set()
   /** The calls that some schedule has passed without. */
   readonly aborted: Set<string> = new Set()
   /** The tables in which rows have changed in only some runs of one schedule. */
@@ -29,16 +35,21 @@ export class OracleFindings {
   /**
    * Returns the sentences that tell the user what the comparison has assumed.
    * @param patterns the serial outcomes with which the data was compared
+   * @param isBrief whether the notes are for the report of a race
    */
-  listNotes(patterns: readonly RaceOutcomePattern[]): string[] {
+  listNotes(patterns: readonly RaceOutcomePattern[], isBrief: boolean = false): string[] {
     const generated = new Set(patterns.flatMap((pattern) => [...pattern.generated]))
     return [
       ...[...this.disturbed].map(
         (name) =>
           `Another process, such as a parallel test, seems to write to ${name}; if its rows differ here, give this test its own schema.`,
       ),
-      ...(generated.size > 0 ? [`These values were treated as generated: ${[...generated].join(', ')}.`] : []),
-      ...[...this.reworded].map((name) => `Some schedules refuse ${name} in other words than the serial orders do.`),
+      ...(generated.size > 0 ? [describeGenerated([...generated], isBrief)] : []),
+      ...(this.reworded.size > 0
+        ? [
+            `Some schedules refuse ${joinWithAnd([...this.reworded].sort())} with an error that no serial order has. Any refusal is accepted; to require a certain one, test the results in check.`,
+          ]
+        : []),
       ...(this.aborted.size > 0
         ? [`These calls counted as aborted when they were refused as a conflict: ${[...this.aborted].sort().join(', ')}.`]
         : []),
@@ -56,6 +67,18 @@ export class OracleFindings {
       ...(hasCheck ? [] : this.#overlaps),
       ...(this.lateUnlock === undefined ? [] : [describeLateUnlock(this.lateUnlock)]),
       ...(this.reversal === undefined ? [] : [this.reversal]),
+      ...(this.unreadFailures.size === 0
+        ? []
+        : [
+            `Some schedules answer ${joinWithAnd([...this.unreadFailures].sort())} with a 5xx status, which no serial order does; test the results in check.`,
+          ]),
     ]
   }
+}
+
+function describeGenerated(paths: readonly string[], isBrief: boolean): string {
+  if (!isBrief || paths.length <= maxGeneratedPaths) return `These values were treated as generated: ${paths.join(', ')}.`
+  const fields = [...new Set(paths.map((path) => path.slice(path.lastIndexOf('.') + 1)))]
+  const omitted = fields.splice(maxGeneratedPaths).length
+  return `${paths.length} values were treated as generated, in fields named ${joinWithAnd(omitted === 0 ? fields : [...fields, `${omitted} more`])}.`
 }

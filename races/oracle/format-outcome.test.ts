@@ -29,6 +29,15 @@ function format(actual: Parts, ...serial: Parts[]): string[] {
 }
 
 describe('formatDifference', () => {
+  it('shows the differing member of a long result also in the order that agrees, and marks the omitted ones', () => {
+    const [low, high] = [1, 2].map((balance) => ({ ...padding, balance })) as [Json, Json]
+    expect(format({ a: high, b: high }, { a: low, b: high }, { a: high, b: low })).toEqual([
+      'a = { balance: 2, … }; b = { balance: 2, … }',
+      'a = { balance: 1, … }; b = { balance: 2, … }',
+      'a = { balance: 2, … }; b = { balance: 1, … }',
+    ])
+  })
+
   const numbers = (count: number, ...more: Json[]) => table(...Array(count).keys(), ...more)
 
   it.each<[string, Parts[], string[]]>([
@@ -73,39 +82,43 @@ describe('formatDifference', () => {
     [
       'the differing fields of a long result, with its ID',
       [{ a: { id: 1, _id: 2, idle: 3, paid: 4, n: 1, ...padding } }, { a: { id: 1, _id: 2, idle: 3, paid: 4, n: 2, ...padding } }],
-      ['a = { id: 1, _id: 2, n: 1 }', 'a = { id: 1, _id: 2, n: 2 }'],
+      ['a = { id: 1, _id: 2, n: 1, … }', 'a = { id: 1, _id: 2, n: 2, … }'],
     ],
     [
       'the nested fields of long data, without generated ones',
       [{ k: { t: '$1', o: { t: '$2', n: 1, m: 0 }, ...padding } }, { k: { t: '$1', o: { t: '$2', n: 2, m: 0 }, ...padding } }],
-      ['k = { o: { n: 1 } }', 'k = { o: { n: 2 } }'],
+      ['k = { o: { n: 1, … }, … }', 'k = { o: { n: 2, … }, … }'],
     ],
     [
       'a generated field that is null on one side',
       [{ k: { t: null, ...padding } }, { k: { t: '$1', ...padding } }],
-      ['k = { t: null }', "k = { t: 'aaaa1111' }"],
+      ['k = { t: null, … }', "k = { t: 'aaaa1111', … }"],
     ],
     [
       'a field that differs from only one order',
       [{ k: { n: 1, m: 1, ...padding } }, { k: { n: 2, m: 1, ...padding } }, { k: { n: 1, m: 2, ...padding } }],
-      ['k = { n: 1, m: 1 }', 'k = { n: 2 }', 'k = { m: 2 }'],
+      ['k = { n: 1, m: 1, … }', 'k = { n: 2, … }', 'k = { m: 2, … }'],
     ],
     [
       'an object in place of a number',
       [{ k: { o: { n: 1 }, ...padding } }, { k: { o: 1, ...padding } }],
-      ['k = { o: { n: 1 } }', 'k = { o: 1 }'],
+      ['k = { o: { n: 1 }, … }', 'k = { o: 1, … }'],
     ],
     [
       'the new elements of a list in long data',
       [{ k: { l: [1, 2], m: [3], ...padding } }, { k: { l: [1, 4], m: [3], ...padding } }],
-      ['k = { l: [ 2 ] }', 'k = { l: [ 4 ] }'],
+      ['k = { l: [ 2 ], … }', 'k = { l: [ 4 ], … }'],
     ],
     [
       'a whole list that only lacks an element',
       [{ k: { l: [1, 2], ...padding } }, { k: { l: [1, 2, 3], ...padding } }],
-      ['k = { l: [ 1, 2 ] }', 'k = { l: [ 3 ] }'],
+      ['k = { l: [ 1, 2 ], … }', 'k = { l: [ 3 ], … }'],
     ],
-    ['a list in place of a number', [{ k: { l: [1], ...padding } }, { k: { l: 1, ...padding } }], ['k = { l: [ 1 ] }', 'k = { l: 1 }']],
+    [
+      'a list in place of a number',
+      [{ k: { l: [1], ...padding } }, { k: { l: 1, ...padding } }],
+      ['k = { l: [ 1 ], … }', 'k = { l: 1, … }'],
+    ],
     [
       'the number of rows if no order has it',
       [{ t: table({ n: 1 }, { n: 1 }) }, { t: table({ n: 1 }) }, { t: table() }],
@@ -144,7 +157,7 @@ describe('formatDifference', () => {
         { t: table({ id: 1, n: 0, m: 0 }, { id: 2, n: 1, m: 5, ...padding }) },
         { t: table({ id: 1, n: 0, m: 0 }, { id: 2, n: 2, m: 5, ...padding }) },
       ],
-      ['t = [ { id: 2, n: 1 }, … ] (2 rows)', 't = [ { id: 2, n: 2 }, … ] (2 rows)'],
+      ['t = [ { id: 2, n: 1, … }, … ] (2 rows)', 't = [ { id: 2, n: 2, … }, … ] (2 rows)'],
     ],
     [
       'some fixed columns of a wide row that occurs twice',
@@ -152,7 +165,7 @@ describe('formatDifference', () => {
         { t: table(...['$1', '$2'].map((t) => ({ t, c: 1, d: 2, e: 3, f: 4, ...padding }))) },
         { t: table({ t: '$1', c: 1, d: 2, e: 3, f: 4, ...padding }) },
       ],
-      ['t = [ { c: 1, d: 2, e: 3, f: 4 }, … ] (2 rows instead of 1)', 't = [ … ] (1 row)'],
+      ['t = [ { c: 1, d: 2, e: 3, f: 4, … }, … ] (2 rows instead of 1)', 't = [ … ] (1 row)'],
     ],
     [
       'only the number of effects if that differs',
@@ -181,7 +194,7 @@ describe('formatDifference', () => {
     [
       'an object that has a further member',
       [{ k: { o: { n: 1, m: 1 }, ...padding } }, { k: { o: { n: 1 }, ...padding } }],
-      ['k = { o: { m: 1 } }', 'k = { o: { n: 1 } }'],
+      ['k = { o: { m: 1, … }, … }', 'k = { o: { n: 1 }, … }'],
     ],
     ['all rows of a table that was a number', [{ t: numbers(6) }, { t: 1 }], ['t = [ 0, 1, 2, 3, 4, 5 ]', 't = 1']],
     ['all rows of a table that has become a number', [{ t: 1 }, { t: numbers(6) }], ['t = 1', 't = [ 0, 1, 2, 3, 4, 5 ]']],
@@ -191,7 +204,7 @@ describe('formatDifference', () => {
 
   it('shows the generated fields of a long value if only references differ', () => {
     expect(format({ k: { s: '$1', t: '$2', ...padding } }, { k: { s: '$1', t: '$1', ...padding } })[0]).toBe(
-      `k = { s: '${token}', t: '${otherToken}' }`,
+      `k = { s: '${token}', t: '${otherToken}', … }`,
     )
   })
 
@@ -200,7 +213,7 @@ describe('formatDifference', () => {
       const text = { x: 'x'.repeat(150), y: 'y'.repeat(width - 172) }
       return format({ k: { n: 1, ...text } }, { k: { n: 2, ...text } })[0]
     }
-    expect([formatWidth(320)?.length, formatWidth(321)]).toEqual(['k = '.length + 320, 'k = { n: 1 }'])
+    expect([formatWidth(320)?.length, formatWidth(321)]).toEqual(['k = '.length + 320, 'k = { n: 1, … }'])
     expect(format({ a: { [thrownKey]: 'x'.repeat(5000) } }, {})[0]?.length).toBeLessThan(1100)
   })
 

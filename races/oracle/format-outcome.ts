@@ -26,6 +26,8 @@ const maxWhole = { rows: 5, width: 320 }
 const maxValueWidth = 1000
 /** The number of columns that identify a row which differs from another only in generated values. */
 const maxSampleColumns = 4
+/** The member that stands for those which an abridged object omits. */
+const omissionKey = '…'
 
 /** Returns whether the value at a path, such as `table users.id`, is generated. */
 type GeneratedTest = (path: string) => boolean
@@ -44,12 +46,18 @@ export function formatDifference(outcome: RaceOutcome, patterns: readonly RaceOu
   const isGenerated: GeneratedTest = (path) => !showsAll && !crossed.includes(path) && patterns.some(({ generated }) => generated.has(path))
   const serial = patterns.map((pattern) => pattern.outcome)
 
+  /** A serial value that equals the schedule's is abridged like it, so that the two show the same members. */
+  const selectCounterparts = (value: Json, counterparts: Json[], name: string, part: 'results' | 'state'): Json[] =>
+    counterparts.some((other) => countDifferences(value, other, name, isGenerated) > 0)
+      ? counterparts
+      : serial.map((other) => other[part][name] ?? null)
+
   const formatParts = ({ results, state }: RaceOutcome, others: readonly RaceOutcome[], listRows: (name: string) => number[]): string[] => {
     const formatResult = (name: string): string[] => {
       const [result = null, ...counterparts] = [results, ...others.map((other) => other.results)].map((all) => all[name] ?? null)
       const error = errorOf(result)
       if (error !== undefined) return [`${name} throws "${clip(error, maxValueWidth)}"`]
-      const shown = isShort(result) ? result : abridge(result, counterparts, name, isGenerated)
+      const shown = isShort(result) ? result : abridge(result, selectCounterparts(result, counterparts, name, 'results'), name, isGenerated)
       return result === null && showsAll ? [] : [`${name} = ${formatJson(shown)}`]
     }
     const formatState = (name: string): string => {
@@ -58,7 +66,8 @@ export function formatDifference(outcome: RaceOutcome, patterns: readonly RaceOu
       if (isTableName(name) && elementsOf(value)?.length === 0) return `${name} as after setup`
       if (isEffectName(name)) return `${name} ${formatEffects(value, counterparts, name, isGenerated)}`
       const listShown = (): number[] => (isCrossed(name) ? [...(elementsOf(value) ?? []).keys()] : listRows(name))
-      return `${name} = ${formatData(value, counterparts, name, isGenerated, listShown, others === serial)}`
+      const compared = elementsOf(value) === undefined ? selectCounterparts(value, counterparts, name, 'state') : counterparts
+      return `${name} = ${formatData(value, compared, name, isGenerated, listShown, others === serial)}`
     }
     // A name with a generated ID occurs in one outcome only, so the others say nothing about it.
     const absent = [...differing].filter((name) => !(name in state) && !hasGeneratedName(name))
@@ -154,7 +163,8 @@ function abridge(value: Json, counterparts: readonly Json[], path: string, isGen
     ? []
     : members.filter(({ name }) => !isGenerated(`${path}.${name}`)).slice(0, maxSampleColumns)
   const kept = members.filter((one) => one.differs || (identifies && (/^_?id$/.test(one.name) || samples.includes(one))))
-  return Object.fromEntries(kept.map(({ name, shown }) => [name, shown]))
+  const omission = identifies && kept.length < members.length ? [[omissionKey, null]] : []
+  return Object.fromEntries([...kept.map(({ name, shown }) => [name, shown]), ...omission])
 }
 
 /**
@@ -189,5 +199,5 @@ function formatJson(value: Json): string {
   const unwrap = (part: Json): Json =>
     elementsOf(part)?.map(unwrap) ??
     (isJsonObject(part) ? Object.fromEntries(Object.entries(part).map(([key, member]) => [key, unwrap(member)])) : part)
-  return clip(formatValue(unwrap(value)), maxValueWidth)
+  return clip(formatValue(unwrap(value)).replaceAll(`'${omissionKey}': null`, omissionKey), maxValueWidth)
 }

@@ -6,7 +6,7 @@ import type { Json } from '../../core/json.ts'
 import { isRefusalValue } from '../../core/refusal.ts'
 import type { AnyRaceOptions } from '../options.ts'
 import { InjectedFault } from '../scheduler/faults.ts'
-import { errorOf } from './outcome.ts'
+import { errorOf, type RaceOutcome } from './outcome.ts'
 
 /** The shortest prefix of a server's error message that is searched for. A shorter one could occur in any text. */
 const minMessageLength = 8
@@ -21,6 +21,12 @@ export function isRejection(result: Json | undefined): boolean {
 /** Whether a result or an error is an HTTP response with at least this status, or holds one. */
 export function hasStatus(value: unknown, minStatus: number): boolean {
   return listStatuses(value).some((code) => code >= minStatus)
+}
+
+/** Lists the calls of an outcome that answer with a 5xx status, unless some call does so in a serial outcome too. */
+export function listNewServerErrors({ results }: RaceOutcome, serial: readonly RaceOutcome[]): string[] {
+  const isUsual = serial.some((other) => Object.values(other.results).some((result) => hasStatus(result, 500)))
+  return isUsual ? [] : Object.keys(results).filter((name) => hasStatus(results[name], 500))
 }
 
 /** Lists the HTTP statuses of a value, its own first. The errors of HTTP clients have one in `response`, and those of Boom in `output`. */

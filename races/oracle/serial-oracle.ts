@@ -42,6 +42,7 @@ import { LateUnlockProbe } from './late-unlock.ts'
 import { elementsOf, errorOf, isTableName, type RaceOutcome } from './outcome.ts'
 import { RaceOutcomePattern } from './outcome-pattern.ts'
 import { type CallPrecedence, describeReversal, listPrecedences, respectsPrecedences } from './real-time-order.ts'
+import { listNewServerErrors } from './refusal.ts'
 import { extendVariant, SerialRunner, type SerialVariant } from './serial-runs.ts'
 import { containsWholeSeconds, listIntegers } from './text-pattern.ts'
 import { type FieldVariation, VaryingFields } from './varying-fields.ts'
@@ -127,7 +128,8 @@ export class SerialOracle {
   #doOperationsDependOnOrder = false
   #hasWaitedForSecond = false
 
-  constructor(options: AnyRaceOptions, executor: RaceExecutor) {
+  /** @param onSerialRun is called before each serial run */
+  constructor(options: AnyRaceOptions, executor: RaceExecutor, onSerialRun: () => void) {
     this.#options = options
     this.#rules = {
       calls: Object.keys(options.calls),
@@ -136,7 +138,7 @@ export class SerialOracle {
       ignoresResults: options.results?.ignore === true,
     }
     this.#executor = executor
-    this.#runner = new SerialRunner(executor, this.#rules.calls, this.#findings, this.#counted)
+    this.#runner = new SerialRunner(executor, this.#rules.calls, this.#findings, this.#counted, onSerialRun)
     this.#lateRetries = new LateRetryProbe(executor)
     this.#lateUnlocks = new LateUnlockProbe(executor)
   }
@@ -176,8 +178,9 @@ export class SerialOracle {
     ]
   }
 
-  get notes(): string[] {
-    return this.#findings.listNotes(this.#rules.hasCheck ? [] : this.#listPatterns())
+  /** @param isBrief whether the notes are for the report of a race */
+  listNotes(isBrief: boolean): string[] {
+    return this.#findings.listNotes(this.#rules.hasCheck ? [] : this.#listPatterns(), isBrief)
   }
 
   /** The notes which mean that a race may have passed for a serial outcome, or was never tried. */
@@ -232,9 +235,10 @@ export class SerialOracle {
 
   /**
    * Runs the serial orders, and adds their outcomes to the accepted ones.
+   * @param includesExpiries whether to run the variants in which keys expire, which only a schedule with an expiry may match
    * @throws Error if the test fails without concurrency, or checks nothing
    */
-  async runSerialOrders(): Promise<void> {
+  async runSerialOrders(includesExpiries: boolean = true): Promise<void> {
     const { calls: names, hasCheck } = this.#rules
     const countedBefore = this.#counted.size
     const hidden = new Set<string>()
@@ -258,7 +262,7 @@ export class SerialOracle {
       this.#logs.set(JSON.stringify(order), run.log)
       operations.add(JSON.stringify(sortBy(run.log, ({ call }) => call).map(({ text, result }) => [text, result])))
       await this.#learn(order, [], plain.execution.outcome)
-      await this.#runVariants(order, plain.ttls)
+      await this.#runVariants(order, plain.ttls, includesExpiries)
     }
     this.#doOperationsDependOnOrder = operations.size > 1
     this.#omissions.clear()
@@ -282,6 +286,11 @@ export class SerialOracle {
         await this.recheckRefusals(execution)
       if (problem !== null)
         return { ...problem, ...(await this.#diagnose(execution, problem)), ...(execution !== schedule && { followUp: execution }) }
+    }
+    if (this.#rules.hasCheck && schedule.run.fault === undefined) {
+      const serial = this.#listPatterns().map(({ outcome }) => outcome)
+      for (const name of listNewServerErrors(schedule.outcome, serial))
+        if (!schedule.inspected.has(name) && !schedule.conflicts.includes(name)) this.#findings.unreadFailures.add(name)
     }
     if (!ignoresMinor) this.#findings.reversal ??= await this.#findReversal(schedule)
     return null
@@ -381,7 +390,7 @@ export class SerialOracle {
       this.#hasWaitedForSecond = true
       await waitUntilNext(1000)
     }
-    await this.runSerialOrders()
+    await this.runSerialOrders(execution.run.hasExpiredKey)
     let confirmed = await this.#compareWithOmissions(execution)
     for (let hasWidened = true; confirmed !== null && hasWidened; confirmed = this.#compare(execution))
       hasWidened = await this.#widenByReplay(execution)
@@ -650,10 +659,11 @@ export class SerialOracle {
   }
 
   /** Runs an order once for each way in which keys can expire between its calls, and jobs can be postponed. `ttls` are those of the plain run. */
-  async #runVariants(order: readonly string[], ttls: readonly number[]): Promise<void> {
+  async #runVariants(order: readonly string[], ttls: readonly number[], includesExpiries: boolean): Promise<void> {
     const queue = extendVariant(order, [], ttls)
     let count = 0
     for (const variant of queue) {
+      if (variant.ttlMs > 0 && !includesExpiries) continue
       if (variant.polls === 0 && count++ < maxVariantsPerOrder) queue.push(...(await this.#runVariant(variant)))
       // A failure of `check` is never compared with further variants, so an expiry that it may reject must not happen.
       else if (this.#rules.hasCheck && variant.ttlMs > 0)

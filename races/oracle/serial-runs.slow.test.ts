@@ -114,7 +114,7 @@ describe('serial runs that differ', () => {
     let runs = 0
     const calls = { a: increment, b: () => pause().then(() => Promise.reject(new Error(`attempt ${runs++}`))) }
     const { notes } = await checkRaces({ setup, calls, check: () => true })
-    expect(notes).toEqual(['Some schedules refuse b in other words than the serial orders do.'])
+    expect(notes).toEqual([expect.stringContaining('Some schedules refuse b with an error that no serial order has.')])
   })
 
   it('are compared by the number of their effects if the structure varies', async () => {
@@ -263,7 +263,7 @@ describe('SerialOracle', () => {
     const options = { setup, ...given } as AnyRaceOptions
     return withExecutor(options, [import.meta.url], async (executor) => {
       const execute = vi.spyOn(executor, 'execute')
-      const oracle = new SerialOracle(options, executor)
+      const oracle = new SerialOracle(options, executor, () => {})
       await oracle.runSerialOrders()
       return use(
         oracle,
@@ -311,7 +311,7 @@ describe('SerialOracle', () => {
       next = id + 1
       return { number: 500 + id }
     }
-    const [notes, runs] = await withOracle({ calls: { createInvoice } }, (oracle, avoided) => [oracle.notes, avoided])
+    const [notes, runs] = await withOracle({ calls: { createInvoice } }, (oracle, avoided) => [oracle.listNotes(false), avoided])
     expect([notes, runs]).toEqual([[expect.stringContaining('generated: createInvoice.number')], [undefined, [502], undefined]])
   })
 

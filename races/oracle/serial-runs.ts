@@ -42,6 +42,7 @@ export class SerialRunner {
   readonly #calls: readonly string[]
   readonly #findings: OracleFindings
   readonly #counted: ReadonlySet<string>
+  readonly #onRun: () => void
   /** The sleeps of the calls in each serial run, keyed by its order, answers and repeated call as JSON. */
   readonly #sleeps: Map<string, CallSleeps> = new Map()
   readonly #successes: SerialSuccesses = new SerialSuccesses()
@@ -49,12 +50,14 @@ export class SerialRunner {
   /**
    * @param findings receives the calls that had to overlap
    * @param counted the effects and files whose contents the outcomes leave out. The caller may add to it later.
+   * @param onRun is called before each run, except the first
    */
-  constructor(executor: RaceExecutor, calls: readonly string[], findings: OracleFindings, counted: ReadonlySet<string>) {
+  constructor(executor: RaceExecutor, calls: readonly string[], findings: OracleFindings, counted: ReadonlySet<string>, onRun: () => void) {
     this.#executor = executor
     this.#calls = calls
     this.#findings = findings
     this.#counted = counted
+    this.#onRun = onRun
   }
 
   /** Runs the calls in their given order. This first run opens connections and loads modules, which later runs do not. */
@@ -89,6 +92,7 @@ export class SerialRunner {
   }
 
   async #runOnce(order: readonly string[], answers: readonly boolean[], settings: ExecutionSettings): Promise<SerialRun> {
+    this.#onRun()
     const ttls: number[] = []
     const positions = this.#calls.map((name) => order.indexOf(name))
     const ask = (ttlMs: number): boolean => answers[ttls.push(ttlMs) - 1] === true

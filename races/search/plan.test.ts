@@ -29,6 +29,16 @@ async function search(lengths: number[], overrides: Partial<SearchPlan> = {}) {
   return { orders, samples, parts, remainder: describeRemainder(parts, orders.length, 'schedules') }
 }
 
+it('names only the events that a schedule could have had among those that remain', () => {
+  const part = { hasRunCheapest: true } as never
+  const { sentence } = describeRemainder(
+    { all: part, singleSwitches: part, events: new Set(["a key's expiry"]), diverged: 0 },
+    9,
+    'schedules',
+  )
+  expect(sentence).toContain("and some with a switch and a key's expiry; set schedules")
+})
+
 /** Lists every schedule that switches away from an unfinished call at most `switches` times. */
 function listBounded(remaining: number[], switches: number, last = -1): string[] {
   if (remaining.every((count) => count === 0)) return ['']

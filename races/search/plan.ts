@@ -46,8 +46,8 @@ export interface SearchParts {
   all?: SearchPart
   /** The schedules with at most one preemption or late reply. */
   singleSwitches?: SearchPart
-  /** Whether a schedule could have had an expiry or a fault. */
-  hasQuestions?: boolean
+  /** The kinds of events that a schedule could have had beside its steps, as noun phrases such as `a fault`. */
+  readonly events: Set<string>
   /** The number of runs that did not repeat their prefix. */
   diverged: number
   /** Whether a start remains untried in a tick that wakes another call. */
@@ -110,7 +110,7 @@ async function runSystematicParts(plan: SearchPlan, { isPair, onLarge }: SearchR
   const { maxSchedules, smallSchedules = smallSearchSchedules, isBounded, usesServers, areCallsSeparate } = plan
   const size = new SearchSizeEstimate(smallSearchSchedules)
   const spent = { schedules: 0, ticks: 0 }
-  const parts: SearchParts = { diverged: 0 }
+  const parts: SearchParts = { diverged: 0, events: new Set() }
   const isOver = (): boolean => spent.schedules >= maxSchedules || plan.isOver()
   let isSmall = true
   let isDiscarded = false
@@ -125,7 +125,7 @@ async function runSystematicParts(plan: SearchPlan, { isPair, onLarge }: SearchR
         return choice
       },
       decide: (question) => {
-        parts.hasQuestions = true
+        parts.events.add(question.kind === 'fault' ? 'a fault' : question.kind === 'poll' ? 'an early poll' : "a key's expiry")
         return strategy.decide?.(question) ?? false
       },
     }
@@ -145,7 +145,7 @@ async function runSystematicParts(plan: SearchPlan, { isPair, onLarge }: SearchR
       isSmall &&= known <= smallSchedules
       hasRunCheapest ||= cost > singleSwitchCost
       // The last part repeats the cheapest schedules, except for their expiries and faults.
-      const isRepeatedLater = !parts.hasQuestions && (isPair || !parts.ordered?.isExhausted)
+      const isRepeatedLater = parts.events.size === 0 && (isPair || !parts.ordered?.isExhausted)
       return isOver() || (isBounded && (cost > singleSwitchCost || isRepeatedLater) && isLarge(known))
     }
     const result = await search(attempt, { isReduced: true, maxSchedules: budget, shouldStop, shouldRepeat })
@@ -185,7 +185,7 @@ export function searchSingleSwitches(
  * @param limit the option that would let the search go on
  */
 export function describeRemainder(
-  { ordered, all, singleSwitches, hasQuestions, hasUntriedGuesses }: SearchParts,
+  { ordered, all, singleSwitches, events, hasUntriedGuesses }: SearchParts,
   schedules: number,
   limit: 'schedules' | 'timeMs' | 'seconds',
 ): { readonly sentence: string; readonly isNormal: boolean } {
@@ -195,9 +195,9 @@ export function describeRemainder(
       sentence: `Some late replies remain; if the calls share memory, raise ${limit} to cover the rest. The search covered every order at the servers in ${plural(ordered.schedules, 'schedule')}, and tried late replies in ${formatCount(schedules - ordered.schedules)} more.`,
       isNormal: all?.hasRunCheapest === true && limit === 'schedules',
     }
-  if (singleSwitches?.hasRunCheapest && (!hasQuestions || (ordered ?? all)?.hasRunCheapest))
+  if (singleSwitches?.hasRunCheapest && (events.size === 0 || (ordered ?? all)?.hasRunCheapest))
     return {
-      sentence: `Schedules with 2 or more context switches remain${hasQuestions ? ', and some with a switch and an expiry or a fault' : ''}; set schedules: 1000 or more to search on.`,
+      sentence: `Schedules with 2 or more context switches remain${events.size === 0 ? '' : `, and some with a switch and ${[...events].sort().join(' or ')}`}; set schedules: 1000 or more to search on.`,
       isNormal: true,
     }
   return { sentence: `The search stopped after ${plural(schedules, 'schedule')}; raise ${limit} to cover the rest.`, isNormal: false }
