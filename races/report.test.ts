@@ -80,7 +80,7 @@ describe('a status of 500 that only a concurrent schedule has', () => {
 
   it('is a warning if check does not read the results', async () => {
     const { warnings } = await checkRaces({ ...options, check: () => true })
-    expect(warnings).toEqual([expect.stringContaining('answer laptop and phone with a 5xx status')])
+    expect(warnings).toEqual([expect.stringContaining('laptop and phone answered with a 5xx status')])
     expect((await checkRaces({ ...options, check: (_, { phone, laptop }) => Boolean(phone && laptop) })).warnings).toEqual([])
   })
 })

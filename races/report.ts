@@ -183,7 +183,7 @@ function summarizeRace(report: RaceReport): RaceSummary {
 function listFailures({ problem, outcome, serial }: RaceReport): Map<string, string> {
   if (problem.kind === 'threw') return new Map([[problem.call, 'threw']])
   const names = listNewServerErrors(
-    outcome,
+    outcome.results,
     serial.map(({ pattern }) => pattern.outcome),
   )
   return new Map(names.map((name) => [name, `answered with status ${Math.max(...listStatuses(outcome.results[name]))}`]))

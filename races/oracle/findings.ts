@@ -70,7 +70,7 @@ export class OracleFindings {
       ...(this.unreadFailures.size === 0
         ? []
         : [
-            `Some schedules answer ${joinWithAnd([...this.unreadFailures].sort())} with a 5xx status, which no serial order does; test the results in check.`,
+            `In some schedules, ${joinWithAnd([...this.unreadFailures].sort())} answered with a 5xx status, which no call does in a serial order; test the results in check.`,
           ]),
     ]
   }

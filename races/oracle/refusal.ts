@@ -23,8 +23,8 @@ export function hasStatus(value: unknown, minStatus: number): boolean {
   return listStatuses(value).some((code) => code >= minStatus)
 }
 
-/** Lists the calls of an outcome that answer with a 5xx status, unless some call does so in a serial outcome too. */
-export function listNewServerErrors({ results }: RaceOutcome, serial: readonly RaceOutcome[]): string[] {
+/** Lists the calls that answer with a 5xx status, unless some call does so in a serial outcome too. */
+export function listNewServerErrors(results: Readonly<Record<string, unknown>>, serial: readonly RaceOutcome[]): string[] {
   const isUsual = serial.some((other) => Object.values(other.results).some((result) => hasStatus(result, 500)))
   return isUsual ? [] : Object.keys(results).filter((name) => hasStatus(results[name], 500))
 }

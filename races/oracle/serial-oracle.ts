@@ -289,7 +289,9 @@ export class SerialOracle {
     }
     if (this.#rules.hasCheck && schedule.run.fault === undefined) {
       const serial = this.#listPatterns().map(({ outcome }) => outcome)
-      for (const name of listNewServerErrors(schedule.outcome, serial))
+      // The outcome of a run that passes `check` has only the errors.
+      const results = Object.fromEntries(schedule.run.calls.map(({ name, outcome }) => [name, outcome?.value]))
+      for (const name of listNewServerErrors(results, serial))
         if (!schedule.inspected.has(name) && !schedule.conflicts.includes(name)) this.#findings.unreadFailures.add(name)
     }
     if (!ignoresMinor) this.#findings.reversal ??= await this.#findReversal(schedule)
