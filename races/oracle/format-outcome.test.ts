@@ -30,7 +30,8 @@ function format(actual: Parts, ...serial: Parts[]): string[] {
 
 describe('formatDifference', () => {
   it('shows the differing member of a long result also in the order that agrees, and marks the omitted ones', () => {
-    const [low, high] = [1, 2].map((balance) => ({ ...padding, balance })) as [Json, Json]
+    const low = { ...padding, balance: 1 }
+    const high = { ...padding, balance: 2 }
     expect(format({ a: high, b: high }, { a: low, b: high }, { a: high, b: low })).toEqual([
       'a = { balance: 2, … }; b = { balance: 2, … }',
       'a = { balance: 1, … }; b = { balance: 2, … }',

@@ -216,6 +216,25 @@ describe('a key that can expire between the calls', () => {
     expect(message).not.toContain('more ways than were tried')
   })
 
+  it('does not expire again in the serial runs that confirm a race without an expiry', async () => {
+    const expired: boolean[] = []
+    const add = async ([key]: Keys) => {
+      const hits = (await key?.get()) ?? 0
+      await key?.update(() => hits + 1)
+    }
+    const observeHits = ([key]: Keys) => key?.value
+    let hasOverlapped = false
+    const watch = async (keys: Keys) => {
+      await add(keys)
+      hasOverlapped ||= !currentRun().settings.isSerial
+      if (hasOverlapped) expired.push(currentRun().hasExpiredKey)
+    }
+    await raceOf(
+      checkRaces({ setup: createKeys(1000), calls: { a: watch, b: watch }, observe: observeHits, separate: true, replay: 'aabbba' }),
+    )
+    expect(new Set(expired)).toEqual(new Set([false]))
+  })
+
   it('may expire in an order that leaves out a conflict', async () => {
     const busy = async (keys: Keys) => (currentRun().settings.isSerial ? hit(keys).then(() => hit(keys)) : 409)
     const calls = { a: hit, b: hit, busy }
