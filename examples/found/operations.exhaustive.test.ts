@@ -193,4 +193,123 @@ describe.skipIf(skipped !== '')(`operations${skipped}`, () => {
       expect(await cache.get('a')).toBe('old')
     })
   })
+
+  describe(withVersion('cacheable'), () => {
+    it('deletes a value that is set during take, and does not return it', async (context) => {
+      const { Cacheable } = await import('cacheable')
+      const search = checkRaces({
+        signal: context.signal,
+        setup: () => new Cacheable(),
+        operations: {
+          get: [keys, (cache, key) => cache.get(key)],
+          set: [keys, uniqueNumber, (cache, key, value) => cache.set(key, value)],
+          take: [keys, (cache, key) => cache.take(key)],
+        },
+      })
+      expect(await reportViolation(search, context)).toContain('set | take: get returns nothing')
+    })
+
+    it('loses the value, without Counterpoint', async () => {
+      const { Cacheable } = await import('cacheable')
+      const cache = new Cacheable()
+      expect(await Promise.all([cache.set('a', 1), cache.take('a')])).toEqual([true, undefined])
+      expect(await cache.get('a')).toBeUndefined()
+    })
+  })
+
+  describe(withVersion('@epic-web/cachified'), () => {
+    it('answers forceFresh from a load that began before an update', async (context) => {
+      const { cachified } = await import('@epic-web/cachified')
+      const load = fallible(async (rows: Map<string, number>, key: string) => rows.get(key) ?? 0, 'load')
+      const search = checkRaces({
+        signal: context.signal,
+        setup: () => ({ cache: new Map(), rows: new Map<string, number>() }),
+        operations: {
+          get: [keys, ({ cache, rows }, key) => cachified({ cache, key, getFreshValue: () => load(rows, key) })],
+          update: [
+            keys,
+            uniqueNumber,
+            async ({ cache, rows }, key, value) => {
+              rows.set(key, value)
+              await cachified({ cache, key, forceFresh: true, getFreshValue: () => value })
+            },
+          ],
+        },
+      })
+      expect(await reportViolation(search, context)).toContain('get | update: get returns')
+    })
+
+    it('returns and keeps the older value, without Counterpoint', async () => {
+      const { cachified } = await import('@epic-web/cachified')
+      const entry = { cache: new Map(), key: 'a', getFreshValue: () => 'new' }
+      const row = defer<string>()
+      const loading = cachified({ ...entry, getFreshValue: () => row.promise })
+      await nextTurn()
+      const forcing = cachified({ ...entry, forceFresh: true })
+      await nextTurn()
+      row.resolve('old')
+      expect(await Promise.all([loading, forcing])).toEqual(['old', 'old'])
+      expect(await cachified(entry)).toBe('old')
+    })
+  })
+
+  describe(withVersion('stale-while-revalidate-cache'), () => {
+    function createCache({ createStaleWhileRevalidateCache }: typeof import('stale-while-revalidate-cache')) {
+      const items = new Map<string, unknown>()
+      return createStaleWhileRevalidateCache({
+        minTimeToStale: 60_000,
+        storage: { getItem: (key) => items.get(key) ?? null, setItem: (key, value) => void items.set(key, value) },
+      })
+    }
+
+    it('overwrites a value that is persisted while it loads an older one', async (context) => {
+      const library = await import('stale-while-revalidate-cache')
+      const load = fallible(async (value: number) => value, 'load')
+      const search = checkRaces({
+        signal: context.signal,
+        setup: () => createCache(library),
+        operations: {
+          get: [keys, uniqueNumber, async (cache, key, value) => (await cache(key, () => load(value))).value],
+          persist: [keys, uniqueNumber, (cache, key, value) => cache.persist(key, value)],
+        },
+      })
+      expect(await reportViolation(search, context)).toContain('get | persist: get returns the value of the wrong call')
+    })
+
+    it('keeps the older value, without Counterpoint', async () => {
+      const cache = createCache(await import('stale-while-revalidate-cache'))
+      const row = defer<string>()
+      const loading = cache('a', () => row.promise)
+      await nextTurn()
+      await cache.persist('a', 'new')
+      row.resolve('old')
+      await loading
+      await nextTurn()
+      expect((await cache('a', () => 'loaded')).value).toBe('old')
+    })
+  })
+
+  describe(withVersion('cockatiel'), () => {
+    it('stalls the queue of a bulkhead behind an aborted call', async (context) => {
+      const { bulkhead } = await import('cockatiel')
+      const search = checkRaces({
+        signal: context.signal,
+        setup: () => bulkhead(1, 3),
+        operations: { execute: [abortSignal, (policy, signal) => policy.execute(() => task(), signal)] },
+      })
+      expect(await reportViolation(search, context)).toContain('execute | execute, when execute is aborted: execute never finishes')
+    })
+
+    it('leaves a call queued although a slot is free, without Counterpoint', async () => {
+      const policy = (await import('cockatiel')).bulkhead(1, 3)
+      const controller = new AbortController()
+      void policy.execute(() => nextTurn())
+      const aborted = policy.execute(() => 'second', controller.signal)
+      const queued = policy.execute(() => 'third')
+      controller.abort()
+      await expect(aborted).rejects.toThrow('cancelled')
+      expect(await Promise.race([queued, nextTurn('pending')])).toBe('pending')
+      expect(policy.executionSlots).toBe(1)
+    })
+  })
 })
