@@ -47,16 +47,19 @@ it('resumes a checkpoint with the constants that it was saved with, not with tho
   expect(JSON.parse(stdout)).toMatchObject({ verdict: 'holds', constants: { clients: 'w rr' } })
 })
 
-it.each([...formerThoroughConstants])('resumes a checkpoint of %s that was saved with the former preset thorough', async (model, former) => {
-  const cwd = mkdtempSync(join(tmpdir(), 'counterpoint-questions-'))
-  onTestFinished(() => rmSync(cwd, { recursive: true }))
-  const command = ['check', model, '--preset', 'thorough', '--json', '--max-states']
-  const flags = Object.entries(former).flatMap(([name, value]) => ['--set', `${name}=${value}`])
-  await runCli([...command, '20', ...flags, '--disk', 'search'], { cwd })
-  const { stdout, stderr } = await runCli([...command, '100', '--resume', 'search'], { cwd })
-  expect(stderr).toBe('')
-  expect(JSON.parse(stdout)).toMatchObject({ limit: 'states', constants: former })
-})
+it.each([...formerThoroughConstants])(
+  'resumes a checkpoint of %s that was saved with the former preset thorough',
+  async (model, former) => {
+    const cwd = mkdtempSync(join(tmpdir(), 'counterpoint-questions-'))
+    onTestFinished(() => rmSync(cwd, { recursive: true }))
+    const command = ['check', model, '--preset', 'thorough', '--json', '--max-states']
+    const flags = Object.entries(former).flatMap(([name, value]) => ['--set', `${name}=${value}`])
+    await runCli([...command, '20', ...flags, '--disk', 'search'], { cwd })
+    const { stdout, stderr } = await runCli([...command, '100', '--resume', 'search'], { cwd })
+    expect(stderr).toBe('')
+    expect(JSON.parse(stdout)).toMatchObject({ limit: 'states', constants: former })
+  },
+)
 
 const survey = async (workload: string, ...flags: string[]) =>
   runCli(['check', 'transactions', '--set', 'control=mvcc-read-committed', '--set', `workload=${workload}`, '--workers', '1', ...flags])

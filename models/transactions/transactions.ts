@@ -110,7 +110,9 @@ export const transactions: Model = defineModel({
   },
   deprecatedConstants: deprecatedConstantsOf('transactions'),
   questions,
-  presets: { thorough: { constants: { workload: 'r[x] w[y] r[x] c | r[y] w[p] u[x] c | r[P] u[x] r[P] c | w[y] r[x] a', deadlocks: 'timeout' } } },
+  presets: {
+    thorough: { constants: { workload: 'r[x] w[y] r[x] c | r[y] w[p] u[x] c | r[P] u[x] r[P] c | w[y] r[x] a', deadlocks: 'timeout' } },
+  },
   design: describeDesign,
   scope: (c) => {
     const workload = resolveWorkload(c.workload)

@@ -201,7 +201,10 @@ describe('refusals', () => {
     ['a 4xx response', () => new Response('in use', { status: 409 })],
     ['an object', () => ({ ok: false })],
   ])('notes other wording in %s', async (_, busy) => {
-    expect(await payTwice(busy)).toMatchObject({ exhausted: true, notes: expect.arrayContaining([expect.stringContaining('an error that no serial order has')]) })
+    expect(await payTwice(busy)).toMatchObject({
+      exhausted: true,
+      notes: expect.arrayContaining([expect.stringContaining('an error that no serial order has')]),
+    })
   })
 
   it.each<[string, () => unknown, (() => unknown)?]>([

@@ -4,7 +4,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { checkRaces, controlled } from '../../api/races.ts'
 import type { AnyRaceOptions } from '../options.ts'
 import { currentCall } from '../scheduler/context.ts'
-import type { Run, RunCall } from '../scheduler/run.ts'
+import type { ManagedRun, Run, RunCall } from '../scheduler/run.ts'
 import type { StepChoice } from '../scheduler/types.ts'
 import { withExecutor } from '../search-queue.ts'
 import { raceOf } from '../testing/outcomes.ts'
@@ -227,7 +227,7 @@ describe('a key that can expire between the calls', () => {
     const watch = async (keys: Keys) => {
       await add(keys)
       hasOverlapped ||= !currentRun().settings.isSerial
-      if (hasOverlapped) expired.push(currentRun().hasExpiredKey)
+      if (hasOverlapped) expired.push((currentRun() as ManagedRun).hasExpiredKey)
     }
     await raceOf(
       checkRaces({ setup: createKeys(1000), calls: { a: watch, b: watch }, observe: observeHits, separate: true, replay: 'aabbba' }),
