@@ -60,6 +60,16 @@ describe('calls that share an invocation', () => {
     expect(findings).toEqual(['refresh | revoke: refresh returns too little'])
   })
 
+  it('do not include a call that throws while the other succeeds', async () => {
+    const refresh = async (one: Refresher) => void (await one.refresh())
+    const renew = async (one: Refresher) => {
+      if (one.pending !== undefined) throw new Error('broken')
+      await one.refresh()
+    }
+    const findings = await listFindings({ setup: refresher.setup, operations: { refresh, renew }, accept: [shared], schedules: 600 })
+    expect(findings).toContain('refresh | renew: renew throws "broken"')
+  })
+
   it('do not hide a call that joins an outdated invocation', async () => {
     const read = controlled(async (one: Refresher) => one.issued, 'read')
     const findings = await listFindings({

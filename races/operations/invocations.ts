@@ -40,9 +40,12 @@ export function mergeSharingCalls(
   return shared === undefined ? undefined : { name: shared, merged: { ...execution, calls, outcome: { ...execution.outcome, results } } }
 }
 
-/** Returns whether a call begins before another ends, and has its arguments and its result. Another operation may return nothing instead. */
+/**
+ * Returns whether a call begins before another ends, and has its arguments and its result. If both succeed, another operation may return
+ * nothing instead.
+ */
 function isDuplicateOf(original: CallRecord, { call, outcome, invokedAt }: CallRecord): boolean {
-  if (outcome === undefined || invokedAt > original.returnedAt) return false
+  if (outcome === undefined || invokedAt > original.returnedAt || outcome.isError !== original.outcome?.isError) return false
   const formatArguments = (one: ScenarioCall): string => formatScenarioCall(one).slice(one.operation.name.length)
   const results = [outcome.result, original.outcome?.result]
   const isComparable = call.operation === original.call.operation || !results.includes(null)
