@@ -1,11 +1,11 @@
-/** The bugs of the blind trial of `operations`. Each test lists only the operations that its bug needs. */
+/** The bugs of published packages in the blind trials of `operations`. Each test lists only the operations that its bug needs. */
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { abortSignal, advanceClock, controlled, criticalSection, fallible, uniqueNumber } from 'counterpoint/races'
 import { Redis } from 'ioredis'
 import type { OperationsSubject } from '../operations-cases.ts'
-import { importInstalled } from '../releases.ts'
+import { importInstalled, type Untyped } from '../releases.ts'
 import { resetFolder } from './folder.ts'
 
 const keys = ['a', 'b']
@@ -191,6 +191,119 @@ export const reportedPackages: readonly OperationsSubject[] = [
         setup: () => new Cache({ max: 1, fetchMethod }),
         operations: { fetch: [keys, (cache, key) => cache.fetch(key)] },
         results: { conflict: (error) => /evicted/.test(String(error)) },
+      }
+    },
+  },
+  {
+    // https://github.com/sequelize/sequelize-pool/pull/44
+    name: 'sequelize-pool starves a waiter after a resource is destroyed',
+    package: 'sequelize-pool',
+    symptom: /use throws "Operation timeout"/,
+    hasOneOperation: true,
+    async open({ load }) {
+      const { Pool } = await load()
+      const factory = { create: fallible(async () => ({}), 'create'), destroy: controlled(async () => {}, 'destroy'), validate: () => true }
+      return {
+        setup: () => new Pool({ ...factory, min: 0, max: 1, acquireTimeoutMillis: 5000 }),
+        operations: {
+          use: [['release', 'destroy'], (pool, end) => pool.acquire().then((held: object) => task().finally(() => pool[end](held)))],
+        },
+      }
+    },
+  },
+  {
+    // https://github.com/connor4312/cockatiel/pull/114
+    name: 'cockatiel stalls its queue behind an aborted call',
+    package: 'cockatiel',
+    symptom: /aborted: execute never finishes/,
+    hasOneOperation: true,
+    async open({ load }) {
+      const { bulkhead, BulkheadRejectedError } = await load()
+      return {
+        setup: () => bulkhead(1, 2),
+        operations: { execute: [abortSignal, (policy, signal) => policy.execute(task, signal)] },
+        results: { conflict: BulkheadRejectedError },
+      }
+    },
+  },
+  {
+    // https://github.com/71104/rwlock/issues/4
+    name: 'rwlock stays locked after a waiter times out',
+    package: 'rwlock',
+    symptom: /early: write throws "lock timeout"/,
+    hasOneOperation: true,
+    async open({ load }) {
+      const { default: Lock } = await load()
+      // Every waiter has the same timeout, because the fixed release removes the head of its queue, whichever waiter times out.
+      async function write(lock: Untyped): Promise<void> {
+        const release = await new Promise<() => void>((resolve, reject) => {
+          lock.writeLock(resolve, { timeout: 1000, timeoutCallback: () => reject(new Error('lock timeout')) })
+        })
+        await task().finally(release)
+      }
+      return { setup: () => new Lock(), operations: { write } }
+    },
+  },
+  {
+    // https://github.com/kibertoad/layered-loader/issues/417
+    name: 'layered-loader caches a load that was invalidated',
+    package: 'layered-loader',
+    symptom: /^get \| update: get returns/,
+    async open({ load }) {
+      const { Loader } = await load()
+      return {
+        setup() {
+          const rows = new Map(keys.map((key) => [key, 0]))
+          const read = fallible(async (key: string) => rows.get(key), 'read')
+          return { rows, loader: new Loader({ inMemoryCache: { ttlInMsecs: 60_000 }, logger: { error() {} }, dataSourceGetOneFn: read }) }
+        },
+        operations: {
+          get: [keys, ({ loader }, key) => loader.get(key)],
+          update: [
+            keys,
+            uniqueNumber,
+            ({ rows, loader }, key, value) => {
+              rows.set(key, value)
+              return loader.invalidateCacheFor(key)
+            },
+          ],
+        },
+      }
+    },
+  },
+  {
+    // https://github.com/samchon/tstl/issues/70
+    name: 'tstl loses a permit after a timed wait',
+    package: 'tstl',
+    symptom: /acquire never finishes|tryAcquire returns false/,
+    async open({ load }) {
+      const { Semaphore } = await load()
+      const hold = (semaphore: Untyped): Promise<unknown> => task().finally(() => semaphore.release())
+      return {
+        setup: () => new Semaphore(1),
+        operations: {
+          acquire: (semaphore) => semaphore.acquire().then(() => hold(semaphore)),
+          tryAcquire: async (semaphore) => (await semaphore.try_acquire_for(1000)) && hold(semaphore),
+        },
+        results: { conflict: (result) => result === false },
+      }
+    },
+  },
+  {
+    // https://github.com/nodeshift/opossum/issues/385
+    // The bug needs three overlapping failures, a wait and one more call, so the test keeps everything that the trial listed.
+    name: 'opossum stays open after overlapping failures',
+    package: 'opossum',
+    symptom: /^fire \| fire.*: (fire throws "Breaker is open"|observe returns)/,
+    async open({ load }) {
+      const { default: Breaker } = await load()
+      const action = controlled(async (isUp: boolean) => (isUp ? 'ok' : Promise.reject(new Error('service down'))), 'action')
+      return {
+        setup: () => new Breaker(action, { timeout: 3000, errorThresholdPercentage: 50, resetTimeout: 30_000 }),
+        operations: { fire: [[true, false], (breaker, isUp) => breaker.fire(isUp)], wait: () => advanceClock(31_000) },
+        observe: ({ opened, halfOpen, closed }) => ({ opened, halfOpen, closed }),
+        // A breaker is meant to open after a timeout.
+        accept: [/^fire, when a timer fires early:/, /^fire \| wait:/],
       }
     },
   },
