@@ -14,6 +14,7 @@ import { listReplayCases } from './replay-cases.ts'
 import { listRuntimeCases } from './runtime-cases.ts'
 import { designCases, editedModelCases } from './small-model-cases.ts'
 import { applications } from './subjects/applications.ts'
+import { classes } from './subjects/classes.ts'
 import { handlers } from './subjects/handlers.ts'
 import { locks } from './subjects/locks.ts'
 import { objects } from './subjects/objects.ts'
@@ -33,7 +34,7 @@ const onNode: readonly CorpusCase[] = [
   ...[...locks, ...reportedLocks].flatMap(listLockCases),
   ...[...objects, ...reportedObjects].flatMap(listObjectCases),
   ...[...racePrograms, ...handlers, ...applications, ...reportedPrograms].flatMap(listRaceCases),
-  ...[...packages, ...reportedPackages].flatMap(listOperationsCases),
+  ...[...packages, ...reportedPackages, ...classes].flatMap(listOperationsCases),
   ...suiteCases,
   ...systems.flatMap((subject) => listSystemCases(subject)),
   ...workloads.flatMap(listWorkloadCases),
