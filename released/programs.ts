@@ -4,10 +4,12 @@ import { readFileSync } from 'node:fs'
 import { type ClusterOptions, checkCluster } from '../api/cluster.ts'
 import { defineSystem, readTrace, replayOnTarget } from '../api/drivers.ts'
 import { abortSignal, checkRaces, controlled, fallible, uniqueNumber } from '../api/races.ts'
+import type { Model } from '../checker/index.ts'
 import { protocols } from '../cluster/testing/protocols.ts'
-import { raft } from '../models/index.ts'
+import { chubby, dynamo, raft, replication } from '../models/index.ts'
 import { createSchema, defineOptions, type RaceProgram } from '../races/programs/testing/program.ts'
 import { racePrograms } from '../races/programs/testing/programs.ts'
+import { describeLeaseService, describeQuorumStore, describeReplicaSet } from '../traces/steering/testing/protocol-clusters.ts'
 import { describeRaftObjects, describeRaftPrograms } from '../traces/steering/testing/raft-clusters.ts'
 
 /** A test that runs in memory. */
@@ -218,24 +220,38 @@ const leakOnAbort: FailingProgram = {
   symptom: /abort/,
 }
 
+const storeWithoutTombstones = { ...describeQuorumStore('no-tombstones'), settleMs: 3000 }
+const raftTrace = '0.4.0/traces/raft.vote-not-persisted.json'
+const steeredRuns: Readonly<Record<string, readonly [model: Model, traceFile: string, nodes: object, symptom: RegExp]>> = {
+  objects: [raft, raftTrace, describeRaftObjects('vote-not-persisted'), /electionSafety/],
+  programs: [raft, raftTrace, describeRaftPrograms('tcp', 'vote-not-persisted'), /electionSafety/],
+  quorums: [dynamo, '0.5.0/traces/dynamo.no-tombstones.json', storeWithoutTombstones, /eventual/],
+  replicas: [replication, '0.5.0/traces/replication.fencing-assumed.json', describeReplicaSet('fencing-assumed'), /eventual/],
+  leases: [chubby, '0.5.0/traces/chubby.lease-from-receipt.json', describeLeaseService('lease-from-receipt'), /exclusive/],
+}
+
 /** These cover the replay strings of steered runs, which hold a schedule instead of timed steps. */
-const steeredClusters = Object.entries({
-  objects: describeRaftObjects('vote-not-persisted'),
-  programs: describeRaftPrograms('tcp', 'vote-not-persisted'),
-}).map(
-  ([kind, nodes]): FailingProgram => ({
+const steeredClusters = Object.entries(steeredRuns).map(
+  ([kind, [model, file, nodes, symptom]]): FailingProgram => ({
     name: `cluster steered ${kind}`,
     async check(options) {
       // Each kind of nodes has its own overload, and none accepts their union.
-      if (options.replay !== undefined) return checkCluster({ ...(nodes as ClusterOptions<unknown>), quiet: true, ...options })
-      const file = '0.4.0/traces/raft.vote-not-persisted.json'
+      const cluster = nodes as ClusterOptions<unknown>
+      if (options.replay !== undefined) return checkCluster({ ...cluster, quiet: true, ...options })
       const trace = readTrace(readFileSync(new URL(file, import.meta.url), 'utf8'), file)
-      const { reason, replay } = await replayOnTarget(raft, trace, nodes)
+      const { reason, replay } = await replayOnTarget(model, trace, cluster)
       throw Object.assign(new Error(reason), { replay })
     },
-    symptom: /electionSafety/,
+    symptom,
   }),
 )
+
+/** Covers the generated calls and the final reads of the option `consistency`. */
+const inconsistentStore: FailingProgram = {
+  name: 'cluster consistency',
+  check: (options) => checkCluster({ ...storeWithoutTombstones, timeMs: 3_600_000, quiet: true, ...options }),
+  symptom: /eventual/,
+}
 
 export const failingPrograms: readonly FailingProgram[] = [
   ...clusterPrograms,
@@ -250,6 +266,7 @@ export const failingPrograms: readonly FailingProgram[] = [
   cachedFailure,
   leakOnAbort,
   ...steeredClusters,
+  inconsistentStore,
 ]
 
 /** Fails only if the commit of a schema change is a step, so its replay string has the mark `%`. Only its racy variant exists. */

@@ -54,7 +54,7 @@ for (const name of [
   })
 for (const name of ['election-driver.mjs', 'election-node.mjs'])
   cpSync(join(root, 'traces/drivers/testing', name), join(folder, 'inputs/drivers/raft', name))
-cpSync(join(root, 'traces/steering/testing/raft-node.mjs'), join(folder, 'inputs/raft-node.mjs'))
+for (const name of ['raft-node.mjs', 'quorum-store.mjs']) cpSync(join(root, 'traces/steering/testing', name), join(folder, 'inputs', name))
 cpSync(join(import.meta.dirname, 'fixtures'), join(folder, 'inputs'), { recursive: true })
 
 // The file that the command `translate` rewrites.
@@ -130,11 +130,17 @@ const commands = [
   'check inputs/translated/Withdraw.tla --retranslate --json',
   'check inputs/plain-state.ts --out plain-state.json --json',
   'replay plain-state.json --json',
+  'check inputs/processes.ts --out processes.json --json',
+  'replay processes.json --json',
+  'check raft --set maxTerm=1 --no-boundary --reduce=infer --property electionSafety --no-probe-bounds --json',
   'check two-phase-commit --set resourceManagers=2 --graph graph.json --json',
   'check dynamo --probe-bounds --json',
   'check raft --preset thorough --max-states 1000 --json',
   "check transactions --table controls --set 'workload=r[x] w[y] c | r[y] w[x] c' --json",
   'compare dynamo --json',
+  'compare postgres mysql --json',
+  'compare 2010 postgres mysql --json',
+  'compare 2pl mvcc --json',
   'check etcd --json',
   'check two-phase-commit --set resourceManagers=3 --no-require-exhaustive --json',
   'check raft --no-require-exhaustive --max-states 1000 --json',
@@ -201,6 +207,7 @@ const serverCommands = [
   'check inputs/campaign-without-faults.mjs --runs 20 --workers 1 --json',
   'replay edited-raft.json --on inputs/raft-nodes.mjs --json',
   'replay --on inputs/raft-nodes.mjs --only vote-not-persisted --json',
+  'replay --on inputs/quorum-nodes.mjs --model dynamo --only no-tombstones --json',
 ]
 const serverRuns = await recordRuns(serverCommands, (argv) => start(argv, folder))
 
@@ -233,6 +240,7 @@ const searches: Readonly<Record<string, readonly [command: string, limit?: strin
   tla: ['check inputs/tla/Lease.tla', '--max-depth 3'],
   pluscal: ['check inputs/tla/Withdraw.tla', '--max-depth 2'],
   'plain-state': ['check inputs/plain-state.ts', '--max-depth 2'],
+  processes: ['check inputs/processes.ts', '--max-depth 2'],
 }
 // The built program writes them outside the checkout, as it does for users, but saves after every level because these searches are short.
 const outside = mkdtempSync(join(tmpdir(), 'counterpoint-record-'))
