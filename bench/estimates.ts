@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- estimates`: measures how often the estimated range in the progress line contains the final state count, over the
- * larger instances of all models.
+ * larger instances of all models. `--smoke` takes only the smallest of them.
  */
 
 import { explore } from '../checker/index.ts'
@@ -9,7 +9,7 @@ import { createSteppingClock } from '../checker/testing/settings.ts'
 import { models } from '../models/index.ts'
 import { printTable } from './table.ts'
 
-const [smallest, largest] = [40_000, 5_000_000]
+const [smallest, largest] = [40_000, process.argv.includes('--smoke') ? 50_000 : 5_000_000]
 
 // A fast fake clock simulates a long search: progress is reported at every opportunity.
 const clock = createSteppingClock(100)

@@ -1,9 +1,11 @@
 /**
  * `npm run bench -- smallest`: tests whether each known bug also appears with constants smaller than those it declares, and updates
  * bench/smallest.md after each bug. Arguments such as `raft` or `raft/commit-on-half` select bugs; the other rows stay unchanged.
+ * `--smoke` prints the rows instead of writing the page.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { parseArgs } from 'node:util'
 import type { Model } from '../checker/index.ts'
 import { writeFileAtomically } from '../io/whole-file.ts'
 import { models } from '../models/index.ts'
@@ -12,16 +14,17 @@ import { type ConstantChange, type MinimalityReport, smallerConstants } from '..
 /** The limits of each search. */
 const limits = { maxStates: 20_000_000, timeMs: 600_000 }
 
-const selection = process.argv.slice(2)
+const { values, positionals: selection } = parseArgs({ options: { smoke: { type: 'boolean' } }, allowPositionals: true })
 const file = resolve(import.meta.dirname, 'smallest.md')
 const all = models.flatMap((model) => Object.keys(model.bugs).map((bug) => ({ model, bug })))
 const rows = existsSync(file) ? readFileSync(file, 'utf8').split('\n') : []
-writeFileAtomically(file, renderPage())
+if (!values.smoke) writeFileAtomically(file, renderPage())
 for (const { model, bug } of all) {
   if (selection.length > 0 && !selection.includes(model.name) && !selection.includes(`${model.name}/${bug}`)) continue
   process.stderr.write(`${model.name}, ${bug} ...\n`)
   rows.unshift(formatRow(model, bug, smallerConstants(model, bug, limits)))
-  writeFileAtomically(file, renderPage())
+  if (values.smoke) console.log(rows[0])
+  else writeFileAtomically(file, renderPage())
 }
 
 /** Returns the most recent row for the bug and its current constants, or a placeholder. */
