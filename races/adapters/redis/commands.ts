@@ -91,6 +91,16 @@ export function usesRealClock({ name }: RedisRequest): boolean {
   return realClockUsers.has(name)
 }
 
+/** Returns whether a command tests or returns how long a stream's entry, a consumer or a key has been idle, which is real time. */
+export function usesIdleTime({ name, args }: Omit<RedisRequest, 'keys'>): boolean {
+  if (name === 'xclaim' || name === 'xautoclaim') return Number(String(args[3])) > 0
+  if (name === 'xpending') return args.length > 2
+  if (!/^(xreadgroup|xinfo|object)$/.test(name)) return false
+  const words = args.map((arg) => String(arg).toLowerCase())
+  if (name !== 'xreadgroup') return words[0] === 'consumers' || words[0] === 'idletime' || words[2] === 'full'
+  return words.slice(3, words.indexOf('streams', 3)).some((word, i, options) => word === 'claim' && Number(options[i + 1]) > 0)
+}
+
 /** Returns the position and value of a blocking command's timeout, where 0 means none. Returns `null` if the command cannot block. */
 export function findTimeout({ name, args }: RedisRequest): { readonly index: number; readonly ms: number } | null {
   let [index, unitMs] = [-1, 1000]

@@ -4,7 +4,7 @@ import type { SearchCancellation } from '../../scheduler/cancellation.ts'
 import { createEndedError } from '../../scheduler/fence.ts'
 import { everything, type Footprint } from '../../scheduler/footprint.ts'
 import { type OperationControl, scheduleOperation } from '../../scheduler/operation.ts'
-import type { PendingStep, RunCall, ServerOperation } from '../../scheduler/run.ts'
+import type { PendingStep, Run, RunCall, ServerOperation } from '../../scheduler/run.ts'
 import { recordConnectionUse } from '../shared-connections.ts'
 import { type BlockedCommand, type BlockedCommands, createAttempt } from './blocked-commands.ts'
 import {
@@ -19,6 +19,7 @@ import {
   isRelease,
   isScript,
   type RedisRequest,
+  usesIdleTime,
   usesRealClock,
 } from './commands.ts'
 import type { RawRedisConnection, RedisDatabase } from './database.ts'
@@ -156,7 +157,8 @@ export class ScheduledRedisConnection {
       if (source === 'call' && isPublish(request) && value !== null && !(value instanceof Error))
         recordMessages(run, [[request.args[0] ?? '', request.args[1] ?? '', value]], false)
       if (wrapped === null) return value
-      const { reply, accesses, messages } = unwrapReply(value)
+      const { reply, accesses, messages, commands } = unwrapReply(value)
+      if (source === 'call') recordIdleTimes(run, commands)
       if (source === 'call') recordMessages(run, messages, keyspace.isLockRelease(database, accesses))
       if (source !== 'other') keyspace.recordAccesses(database, accesses, source === 'setup', nowMs)
       return reply
@@ -227,6 +229,7 @@ export class ScheduledRedisConnection {
       for (const name of await database.listKeys(request)) await keyspace.saveInitialValue(keyspace.track(database, name))
 
     if (run.isFenced) throw createEndedError()
+    recordIdleTimes(run, step)
     const [first] = step as [RedisRequest]
     const { blocked, queues } = this.#shared
     const timeoutMs = this.findTimeoutMs(first)
@@ -275,6 +278,11 @@ export class ScheduledRedisConnection {
       )
     })
   }
+}
+
+/** Records the commands that use an idle time as uncontrolled, because a virtual wait does not add to it. */
+export function recordIdleTimes(run: Run, commands: readonly Omit<RedisRequest, 'keys'>[]): void {
+  for (const { name } of commands.filter(usesIdleTime)) run.addUncontrolled(`the idle times in Redis ${name.toUpperCase()}`)
 }
 
 /** Adds the virtual timer of a blocking command. */

@@ -8,7 +8,7 @@ import { runOutside } from '../../scheduler/context.ts'
 import type { PendingStep, Run, RunCall } from '../../scheduler/run.ts'
 import type { BlockedCommand, BlockedCommands } from './blocked-commands.ts'
 import { formatRequest, type RedisRequest } from './commands.ts'
-import { addTimeout, type ScheduledRedisConnection } from './connection.ts'
+import { addTimeout, recordIdleTimes, type ScheduledRedisConnection } from './connection.ts'
 import type { JobQueues } from './job-queues.ts'
 import type { RunKeyspace } from './keyspace.ts'
 
@@ -78,6 +78,7 @@ export class RedisConsumers {
         attempt: async () => {
           const keyspace = findRunning()
           if (keyspace === undefined || prefix !== undefined) return attempt()
+          recordIdleTimes(keyspace.run, [request])
           for (const name of request.keys) await keyspace.noteConsumer(keyspace.track(database, name))
           return attempt()
         },

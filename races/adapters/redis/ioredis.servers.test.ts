@@ -359,6 +359,64 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
     })
   })
 
+  describe('the idle times of stream entries', () => {
+    async function setup(): Promise<void> {
+      await flush()
+      for (const id of ['1-1', '1-2']) await redis.xadd('jobs', id, 'task', 'mail')
+      await redis.xgroup('CREATE', 'jobs', 'workers', '0')
+      await redis.xreadgroup('GROUP', 'workers', 'crashed', 'STREAMS', 'jobs', '>')
+    }
+
+    it('make a pass warn if they keep consumers from reclaiming an entry after a virtual wait', async () => {
+      const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
+      onTestFinished(() => warn.mockRestore())
+      function search(minIdleMs: number) {
+        async function reclaim(): Promise<number> {
+          await sleep(3_600_000)
+          const [, entries] = await redis.xautoclaim('jobs', 'workers', 'heir', minIdleMs, '0', 'COUNT', 1)
+          const [id] = (entries as string[][])[0] ?? []
+          return id === undefined ? 0 : increment(redis).then(() => redis.xack('jobs', 'workers', id))
+        }
+        const calls = { a: reclaim, b: reclaim }
+        return checkRaces({ setup, calls, check: async (_, { a, b }) => Number(await redis.get('n')) === Number(a) + Number(b) })
+      }
+      await expect(search(0)).rejects.toThrow('XAUTOCLAIM')
+      expect(await search(1_800_000)).toMatchObject({ exhausted: false, uncontrolled: ['the idle times in Redis XAUTOCLAIM'] })
+      expect(warn).toHaveBeenCalledWith(expect.stringContaining('the idle times in Redis XAUTOCLAIM'))
+    })
+
+    it.each([
+      ['XCLAIM jobs workers heir 5000 1-1', true],
+      ['XCLAIM jobs workers heir 0 1-1 IDLE 5000', false],
+      ['XAUTOCLAIM jobs workers heir 0 0', false],
+      ['XPENDING jobs workers IDLE 5000 - + 9', true],
+      ['XPENDING jobs workers - + 9', true],
+      ['XPENDING jobs workers', false],
+      ['XREADGROUP GROUP workers heir CLAIM 5000 STREAMS jobs >', true],
+      ['XREADGROUP GROUP workers heir BLOCK 10 CLAIM 5000 STREAMS jobs >', true],
+      ['XREADGROUP GROUP workers heir CLAIM 0 STREAMS jobs >', false],
+      ['XREADGROUP GROUP claim 7 STREAMS claim 7', false],
+      ['XINFO CONSUMERS jobs workers', true],
+      ['XINFO STREAM jobs FULL', true],
+      ['XINFO STREAM jobs', false],
+      ['XINFO GROUPS jobs', false],
+      ['OBJECT IDLETIME jobs', true],
+      ['OBJECT ENCODING jobs', false],
+    ])('are uncontrolled in %s, also in a transaction or script: %s', async (command, isUncontrolled) => {
+      const [name = '', ...args] = command.split(' ')
+      const senders = [
+        () => redis.call(name, ...args),
+        () => redis.multi().call(name, args).exec(),
+        () => redis.eval('return redis.pcall(unpack(ARGV))', 0, name, ...args),
+      ]
+      for (const send of senders) {
+        // Older servers refuse the option CLAIM.
+        const { uncontrolled } = await checkRaces({ setup, calls: { a: () => send().catch(() => {}) }, check: () => true })
+        expect(uncontrolled).toEqual(isUncontrolled ? [`the idle times in Redis ${name}`] : [])
+      }
+    })
+  })
+
   it('reads virtual and real times to live within one transaction', async () => {
     await redis.set('real', 1, 'PXAT', 4e12)
     const a = () => redis.multi().set('é', 1, 'PX', 5000).pttl('é').expire('real', 5, 'NX').pexpiretime('real').exec()

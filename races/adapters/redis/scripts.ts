@@ -41,6 +41,8 @@ interface ScriptOutcome {
   readonly reply: unknown
   readonly accesses: readonly KeyAccess[]
   readonly messages: readonly PublishedMessage[]
+  /** The script's commands that may use an idle time. */
+  readonly commands: readonly Omit<RedisRequest, 'keys'>[]
 }
 
 /** The latest virtual time at which a key is parked, in about 140,000 years. Lua would round later ones, which keep their real expiry. */
@@ -80,7 +82,7 @@ local real, clock, known, unconfirmed = redis, cjson.decode(table.remove(ARGV)),
 local parks, now, epoch, parked = clock.parksKeys, clock.nowMs, clock.epochMs, clock.parkedEpochMs
 for _, deadline in ipairs(clock.deadlines) do known[deadline] = true end
 for _, key in ipairs(clock.unconfirmedKeys) do unconfirmed[key] = true end
-local accesses, byKey, messages = {}, {}, {}
+local accesses, byKey, messages, commands = {}, {}, {}, {}
 local units = { ex = 1000, px = 1, exat = 1000, pxat = 1, setex = 1000, psetex = 1, expire = 1000, pexpire = 1, expireat = 1000,
   pexpireat = 1, ttl = 1000, pttl = 1, expiretime = 1000, pexpiretime = 1 }
 local function format(number) return string.format('%.0f', number) end
@@ -144,6 +146,7 @@ local function perform(send, ...)
   if deadlines[1] and name:match('^p?expiretime$') then return math.floor((deadlines[1] + epoch) / units[name] + 0.5) end
   local args, at = translate(name, {...})
   local reply = send(unpack(args))
+  if name:match('^x') and name ~= 'xadd' or name == 'object' then table.insert(commands, args) end
   if name:match('^s?publish$') and type(reply) == 'number' then table.insert(messages, {tostring(args[2]), tostring(args[3]), reply}) end
   for i, key in ipairs(keys) do
     local deadline = deadlineOf(key)
@@ -163,7 +166,7 @@ if not ok then
   result = {err = message:match('^%u+ ') and message or 'ERR ' .. message}
 end
 for _, access in ipairs(accesses) do access[4] = real.call('exists', access[1]) end
-return {accesses, messages, result}`
+return {accesses, messages, commands, result}`
 
 /** The source of each Lua script that any search has seen, keyed by SHA-1 digest. A server cannot be asked for a script's source. */
 const sources = new Map<string, string>()
@@ -200,13 +203,13 @@ export function wrapInClock(request: RedisRequest, readClock: () => RedisClock):
 
 /** Splits the reply of a wrapped command. */
 export function unwrapReply(wrapped: unknown): ScriptOutcome {
-  if (!Array.isArray(wrapped)) return { reply: wrapped, accesses: [], messages: [] }
-  const [rows, messages, reply = null] = wrapped as [[Buffer, unknown, unknown, unknown][], PublishedMessage[], unknown]
+  if (!Array.isArray(wrapped)) return { reply: wrapped, accesses: [], messages: [], commands: [] }
+  const [rows, messages, sent, reply = null] = wrapped as [[Buffer, unknown, unknown, unknown][], PublishedMessage[], Buffer[][], unknown]
   const accesses = rows.map(([key, before, ttlMs, count]) => ({
     key: encodeKey(key),
     before,
     ttlMs: Number(ttlMs),
     exists: Number(count) > 0,
   }))
-  return { reply, accesses, messages }
+  return { reply, accesses, messages, commands: sent.map(([name, ...args]) => ({ name: String(name).toLowerCase(), args })) }
 }
