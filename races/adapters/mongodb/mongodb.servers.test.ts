@@ -126,6 +126,8 @@ describe.skipIf(mongodbSkipNote !== '')(`races in MongoDB${mongodbSkipNote}`, ()
     }
     expect(await warns(() => wallets.find().toArray())).toBe(true)
     expect(await warns(() => wallets.countDocuments({ credits: 1 }))).toBe(true)
+    const view = await client.db().createCollection('funds', { viewOn: 'wallets', pipeline: [] })
+    expect(await warns(() => view.find().toArray())).toBe(true)
     expect(await warns(() => wallets.findOne(ann))).toBe(false)
     expect(await warns(() => wallets.find({ _id: 2 as never }).toArray())).toBe(false)
     expect(await warns(transact(async (options) => void (await wallets.find({}, options).toArray())))).toBe(false)
@@ -204,6 +206,33 @@ describe.skipIf(mongodbSkipNote !== '')(`races in MongoDB${mongodbSkipNote}`, ()
       checkRaces({ setup, calls: { look: () => look(collection), add: () => increment() }, separate: true })
     await expect(searchIn(view)).rejects.toThrow('balances.distinct(')
     expect(await searchIn(client.db().collection('others'))).toMatchObject({ ...passed, schedules: 1 })
+  })
+
+  describe('a cursor that reads another collection', () => {
+    const join = { from: 'wallets', as: 'found' }
+    const lookup = { $lookup: { ...join, localField: 'owner', foreignField: 'owner', pipeline: [{ $limit: 1 }] } }
+    const graphLookup = { $graphLookup: { ...join, startWith: '$owner', connectFromField: 'none', connectToField: 'owner' } }
+    beforeAll(async () => {
+      const orders = client.db().collection('orders')
+      await orders.insertMany(['x', 'y', 'z', 'bob'].map((owner) => ({ owner })))
+      await client.db().createCollection('joined', { viewOn: 'orders', pipeline: [lookup] })
+    })
+
+    it.each([
+      ['$lookup', 'orders', [lookup]],
+      ['$graphLookup', 'orders', [graphLookup]],
+      ['$unionWith', 'orders', [{ $unionWith: { coll: 'wallets', pipeline: [{ $set: { found: ['$owner'] } }] } }]],
+      ['a view', 'joined', []],
+    ])('sees a write between its batches through %s', async (_, name, pipeline) => {
+      async function seesLateWallet(): Promise<boolean> {
+        const cursor = client.db().collection(name).aggregate(pipeline, { batchSize: 2 })
+        await cursor.next()
+        const wasAbsent = (await wallets.findOne({ owner: 'bob' })) === null
+        return (await cursor.toArray()).some(({ owner, found }) => owner === 'bob' && found?.length > 0) && wasAbsent
+      }
+      const calls = { report: seesLateWallet, open: () => wallets.insertOne({ owner: 'bob' }) }
+      await expect(checkRaces({ setup, calls, check: (_, { report }) => !report, separate: true })).rejects.toThrow(`${name}.getMore()`)
+    })
   })
 
   it('reads only the documents that a write selects', async () => {

@@ -44,7 +44,7 @@ export function adaptMongodb({ cancellation }: AdapterEnvironment): WireProtocol
 interface ScheduledCommand {
   readonly call: RunCall
   readonly isInsert: boolean
-  readonly footprint: Footprint
+  readonly access: MongoRequest['access']
   /** A noun phrase for a write that ran as one step, although other commands could get between its parts on a real server. */
   undivided?: string
   /** Whether the reply may combine documents from different moments; see `canTear`. */
@@ -58,8 +58,8 @@ class MongoProtocol implements WireProtocol, LockMonitor {
   readonly #cancellation: SearchCancellation
   /** Caches whether each collection may be a view. The key is the name that footprints use for the collection. */
   readonly #views: Map<string, boolean> = new Map()
-  /** The IDs of the cursors that the run's operations have opened. None of them waits for writes. */
-  readonly #cursors: Set<unknown> = new Set()
+  /** Maps the ID of each cursor that the run's operations have opened to the `collection` of its command. None of them waits for writes. */
+  readonly #cursors: Map<unknown, string | undefined> = new Map()
   /** Maps each command that the run is performing to its connection. */
   readonly #running: Map<Promise<unknown>, Wire> = new Map()
   readonly #replication: ReplicationWaits = new ReplicationWaits()
@@ -101,10 +101,13 @@ class MongoProtocol implements WireProtocol, LockMonitor {
     if (this.#running.size > 0) await settlesWithin(Promise.allSettled(this.#running.keys()), cleanupTimeoutMs)
     for (const wire of this.#running.values()) wire.close()
     await this.#transactions.abort(() => true)
-    for (const { call, isInsert, footprint, undivided, canTear } of this.#scheduled) {
+    const footprintOf = ({ used, written }: MongoRequest['access']): Footprint => ({ reads: this.#resolveViews(used), writes: written })
+    for (const { call, isInsert, access, undivided, canTear } of this.#scheduled) {
       // Insertions commute unless they violate a unique index.
       const isAffectedBy = (other: ScheduledCommand): boolean =>
-        other.call !== call && conflicts(footprint, other.footprint) && !(isInsert && other.isInsert && run.serverErrors.length === 0)
+        other.call !== call &&
+        conflicts(footprintOf(access), footprintOf(other.access)) &&
+        !(isInsert && other.isInsert && run.serverErrors.length === 0)
       if (undivided !== undefined && this.#scheduled.some(isAffectedBy)) run.addUncontrolled(undivided)
       if (!canTear) continue
       // A single insertion could as well come before or after the scan. An update can move a document within the index that it uses.
@@ -142,7 +145,9 @@ class MongoProtocol implements WireProtocol, LockMonitor {
     // Mongoose creates collections and indexes in the background, and how far it gets during `setup` depends on real time.
     if (call?.run.phase !== 'running' || (call.index < 0 && command.name.startsWith('create')))
       return this.#cancellation.track(request.pass(measure))
-    return this.#schedule(call, request, { wire, bytes, command, access: listAccesses(command) })
+    // A `getMore` names one collection, but continues a command that may read others too.
+    const resolved = command.name === 'getMore' ? { ...command, collection: this.#cursors.get(command.body['getMore']) } : command
+    return this.#schedule(call, request, { wire, bytes, command: resolved, access: listAccesses(resolved) })
   }
 
   #schedule(call: RunCall, { forward }: WireRequest, request: MongoRequest): Promise<Buffer> {
@@ -150,7 +155,7 @@ class MongoProtocol implements WireProtocol, LockMonitor {
     const scheduled: ScheduledCommand = {
       call,
       isInsert: command.name === 'insert',
-      footprint: { reads: access.used, writes: access.written },
+      access,
       changedCount: 0,
     }
     this.#scheduled.push(scheduled)
@@ -200,7 +205,7 @@ class MongoProtocol implements WireProtocol, LockMonitor {
       return reply
     }
     await (this.#changes?.track(wire, command, exchange) ?? exchange())
-    this.#cursors.add(pick(reply, 'cursor', 'id'))
+    this.#cursors.set(pick(reply, 'cursor', 'id'), command.collection)
     scheduled.canTear = canTear(command, reply)
     if (command.writes.length > 0) scheduled.changedCount += Number(reply['n'] ?? pick(reply, 'lastErrorObject', 'n') ?? Infinity)
     const error = findError(reply)
@@ -220,8 +225,13 @@ class MongoProtocol implements WireProtocol, LockMonitor {
     // The end of a transaction lets waiting commands run within the same step.
     if (this.#transactions.hasWaiters || command.kind === 'unknown') return { reads: [], writes: [allResources] }
     // A transaction's first command fixes its view of all collections, and any of its commands can fail and so end it.
-    const readsAll = command.body['startTransaction'] === true || used.some((name) => this.#views.get(name))
-    return { reads: readsAll ? [allResources] : used, writes: [...written, ...(this.#transactions.find(command)?.written ?? [])] }
+    const reads = command.body['startTransaction'] === true ? [allResources] : this.#resolveViews(used)
+    return { reads, writes: [...written, ...(this.#transactions.find(command)?.written ?? [])] }
+  }
+
+  /** Returns the resources that a read of some collections depends on. A view can read any collection. */
+  #resolveViews(names: readonly string[]): readonly string[] {
+    return names.some((name) => this.#views.get(name)) ? [allResources] : names
   }
 
   /** Finds out, before the next step, whether a command reads other collections through a view. */
