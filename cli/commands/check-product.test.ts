@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
+import { formatProductReport } from '../output/product-text.ts'
 import { runCli } from '../testing/io.ts'
 import { runPrinted } from '../testing/negative-cells.ts'
 import { reportProduct, toCheckArguments } from '../testing/products.ts'
@@ -78,6 +79,14 @@ describe('a product', () => {
     expect(await run('readYourWrites')).toMatchObject({ status: 1, stdout: expect.stringContaining('holds only without a failover') })
     expect(readdirSync(join(cwd, 'traces'))).toEqual(['readYourWrites.json'])
     expect((await runCli(['show', 'traces/readYourWrites.json'], { cwd })).stdout).toContain('replication')
+  })
+
+  it('aligns the sentences of all rows, and their continuations, if a guarantee is undecided', () => {
+    const row = { sentence: 'word '.repeat(20), condition: null, command: null, model: '', property: '', checks: [] }
+    const guarantees = (['yes', 'undecided', 'no'] as const).map((answer) => ({ ...row, name: 'row', answer }))
+    const report = { product: '', title: '', source: '', settings: {}, guarantees, assumptions: [], limits: [], notes: [], warnings: [] }
+    const text = formatProductReport({ ...report, verdict: 'inconclusive', searches: 1, distinct: 1 }, { width: 80, colour: false })
+    expect(text.split('\n').flatMap((line) => (line.includes('word') ? line.indexOf('word') : []))).toEqual(Array(6).fill(18))
   })
 
   it('leaves a guarantee undecided if a limit stops its search', async () => {

@@ -47,6 +47,7 @@ export function formatProductReport(report: ProductReport, printing: TextOutputO
   const { guarantees, source, searches, distinct } = report
   const { width, colour } = printing
   const margin = Math.max(...guarantees.map(({ name }) => name.length)) + 4
+  const answerWidth = (guarantees.some(({ answer }) => answer === 'undecided') ? 'undecided' : 'yes').length + 2
   const example = guarantees.find(({ answer }) => answer === 'no' || answer === 'only')
   const hint =
     drawings === undefined && example !== undefined
@@ -60,7 +61,11 @@ export function formatProductReport(report: ProductReport, printing: TextOutputO
           `${drawings.has(name) ? `counterexample to ${name} in the model:\n\n${drawings.get(name)}` : `${name} is undecided\n`}reproduce: ${toRunnableCommand(command)}\n`,
         ],
   )
-  const table = [...formatHeading(report, width), [], ...guarantees.flatMap((guarantee) => formatGuarantee(guarantee, margin, width))]
+  const table = [
+    ...formatHeading(report, width),
+    [],
+    ...guarantees.flatMap((guarantee) => formatGuarantee(guarantee, margin, answerWidth, width)),
+  ]
   const notes = [
     ...hint,
     ...formatAssumptions(report, width, [describeBasis(searches, distinct)]),
@@ -125,9 +130,15 @@ function describeBasis(searches: number, distinct: number): string {
 }
 
 /** Formats a row. A conditional guarantee reads as a "no" with an exception, so that a glance never takes it for a "yes". */
-function formatGuarantee({ name, sentence, answer, condition }: GuaranteeReport, margin: number, width: number): StyledText[] {
+function formatGuarantee(
+  { name, sentence, answer, condition }: GuaranteeReport,
+  margin: number,
+  answerWidth: number,
+  width: number,
+): StyledText[] {
+  const indent = margin + answerWidth
   const word = answer === 'only' ? 'no' : answer
-  const exception = condition === null ? [] : [[span(' '.repeat(margin + 5)), span(`holds only ${condition}`, answerStyles[answer])]]
-  const row = [span(`  ${name}`.padEnd(margin)), span(`${word.padEnd(3)}  `, answerStyles[answer]), span(sentence)]
-  return [row, ...exception].flatMap((line) => wrap(line, { width, indent: margin + 5 }))
+  const exception = condition === null ? [] : [[span(' '.repeat(indent)), span(`holds only ${condition}`, answerStyles[answer])]]
+  const row = [span(`  ${name}`.padEnd(margin)), span(word.padEnd(answerWidth), answerStyles[answer]), span(sentence)]
+  return [row, ...exception].flatMap((line) => wrap(line, { width, indent }))
 }
