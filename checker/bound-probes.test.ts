@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { finish } from '../core/generators.ts'
 import { probeBounds } from './bound-probes.ts'
 import { type Bug, type CheckOptions, check, defineModel, explore, ids, type Model, program, UserError } from './index.ts'
+import { describeProbeCoverage } from './probe-warnings.ts'
 import { prepareSearch } from './run-search.ts'
 import { withSettings } from './settings.ts'
 import { createSteppingClock } from './testing/settings.ts'
@@ -55,6 +56,21 @@ describe('probeBounds', () => {
       probes: [{ raised: { constant: 'limit', value: 3 }, isComplete: true }],
       probeWalks: { constants: { limit: 6 } },
     })
+  })
+
+  it('claims nothing for a bound that only the scope reads', () => {
+    const model = defineModel({
+      name: 'spare',
+      about: '',
+      constants: { limit: { default: 2, max: 60, isBound: true }, unused: { default: 1, isBound: true } },
+      scope: (c) => `${c.unused} crashes`,
+      state: () => ({ n: 0 }),
+      actions: (on, c) => ({ count: on.action({ when: (s) => s.n < c.limit, then: (s) => void s.n++ }) }),
+      properties: (on) => ({ small: on.always((s) => s.n < 99) }),
+    })
+    const describeCoverage = (limit: number) => describeProbeCoverage(check(model, { constants: { limit }, probeBounds: true }))
+    expect(describeCoverage(2)).toMatch(/^also holds with limit=3; no violation in .* with limit=6$/)
+    expect(describeCoverage(60)).toBeNull()
   })
 
   it('finds a violation far beyond a bound by walks', () => {

@@ -112,6 +112,8 @@ interface ProbeOutcome {
   readonly levels: readonly number[]
   /** The number of walks that a random search has taken. */
   readonly walks?: number
+  /** The constants that the model has read. Absent if the search was cut short. */
+  readonly readConstants?: Program['readConstants']
 }
 
 /** Runs the searches beyond the bounds of a check, and returns the fields to add to its result. */
@@ -336,10 +338,15 @@ class Prober {
       this.#probes.set(raised, { probe: { raised, property: end.property, options: changes }, generated: end.generated })
     else if (end === 'complete' || end === 'exhausted')
       this.#probes.set(raised, {
-        probe: { raised, isComplete: end === 'complete' && !this.#addsObstacle(raised) },
+        probe: { raised, isComplete: end === 'complete' && this.#isRead(raised, outcome) && !this.#addsObstacle(raised) },
         generated: Number.MAX_VALUE,
       })
     return outcome
+  }
+
+  /** Returns whether a search may have depended on a bound. A bundled protocol can derive other constants from one that it does not read. */
+  #isRead(raised: Bound, { readConstants }: ProbeOutcome): boolean {
+    return raised === null || this.#instance.model.spec.questions !== undefined || readConstants?.has(raised.constant) !== false
   }
 
   /** Returns whether the model would warn that a pass with this raise proves little. */
@@ -384,8 +391,11 @@ class Prober {
 
   /** Takes the walks at generous bounds, and records their number if they find nothing. */
   *walkFar(raises: readonly Raise[], allowance: Allowance): Generator<Progress, void, void> {
-    const { end, walks = 0 } = yield* this.#walk(raises, allowance)
-    if (end === 'exhausted' && walks > 0) this.#walks = { walks, constants: withRaises({}, raises) as ProbeWalks['constants'] }
+    const outcome = yield* this.#walk(raises, allowance)
+    const { end, walks = 0 } = outcome
+    const read = raises.filter((raise) => this.#isRead(raise, outcome))
+    if (end === 'exhausted' && walks > 0 && read.length > 0)
+      this.#walks = { walks, constants: withRaises({}, read) as ProbeWalks['constants'] }
   }
 
   /** Returns the outcome of walks with all raises. A finding is recorded with the raises that it needs. */
@@ -529,7 +539,8 @@ export function* runProbe(
     if (isOverBudget()) return exhausted
     const walkedPart = violations.length > 0 ? Math.min(1, generated / maxStates) : 1
     const spent = isBfs ? Math.max(measureWork(), distinct / unit.states) : walkedPart * share
-    const counts = { spent, levels: levels.slice(0, -1), walks: walks ?? 0 }
+    const { readConstants } = prepared.search.space.machine.program
+    const counts = { spent, levels: levels.slice(0, -1), walks: walks ?? 0, readConstants }
     if (violations[0] !== undefined) return { end: createFinding(violations[0].property, generated), ...counts }
     if (limit !== null && limit !== 'states' && limit !== 'walks') return { end: limit, ...counts }
     // Other constants may leave a `sometimes` property without a witness.

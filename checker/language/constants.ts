@@ -129,11 +129,15 @@ export function listLoweredBounds(decls: ConstantDecls, values: Readonly<Record<
   )
 }
 
-/** Returns the `c` argument of model functions: a frozen record that throws when an undeclared constant is read. */
-export function guardedConstants(model: string, values: Readonly<Record<string, ConstantValue>>): object {
+/**
+ * Returns the `c` argument of model functions: a frozen record that throws when an undeclared constant is read.
+ * @param read collects the names that are read
+ */
+export function guardedConstants(model: string, values: Readonly<Record<string, ConstantValue>>, read?: Set<string | symbol>): object {
   // Deprecated names are not enumerable, so a spread would drop them.
   return new Proxy(Object.freeze(Object.defineProperties({}, Object.getOwnPropertyDescriptors(values))), {
     get(target, name) {
+      read?.add(name)
       // JSON.stringify probes toJSON.
       if (typeof name === 'symbol' || name === 'toJSON' || Object.hasOwn(target, name)) return Reflect.get(target, name)
       return fail('unknown-constant', `model ${model}: its code reads the unknown constant "${name}"${suggest(name, Object.keys(target))}`)

@@ -83,8 +83,8 @@ export interface BoundProbe {
   /** The violated property, or `null` if the model failed with an error. Absent if the search found neither. */
   readonly property?: string | null
   /**
-   * Whether the search explored every state, with constants that let it fail. Otherwise, a violation is still possible. The field is
-   * present only if the search found neither a violation nor an error.
+   * Whether the search explored every state, with constants that let it fail, and the model read the raised one. Otherwise, the search
+   * proves nothing. The field is present only if the search found neither a violation nor an error.
    */
   readonly isComplete?: boolean
   /** The options that reproduce the violation or the error, if they are added to those of the check. */
@@ -108,7 +108,7 @@ export interface ScopeProbe extends Omit<BoundProbe, 'raised' | 'alsoRaised'> {
 export interface ProbeWalks {
   /** The number of walks. */
   readonly walks: number
-  /** The raised bounds. */
+  /** The raised bounds, except those that the model never read. */
   readonly constants: Readonly<Record<string, number>>
 }
 
@@ -263,7 +263,10 @@ export interface CheckResult extends SharedCheckResult {
   readonly scopeProbes?: readonly ScopeProbe[]
   /** The walks of the option `probeBounds` at generous bounds. Absent if there were none, or if they found a violation. */
   readonly probeWalks?: ProbeWalks
-  /** What the option `probeBounds` found out about the faults of the first counterexample. Absent if it found none to be needless. */
+  /**
+   * The faults in the first counterexample, such as crashes, that its violation does not need: with the option `probeBounds`, a short search
+   * without them has violated the same property. Absent if no such search ran or found a violation, which does not prove that a fault is needed.
+   */
   readonly needlessFaults?: NeedlessFaults
 }
 
