@@ -6,6 +6,7 @@ import type { Value } from '../core/value.ts'
 import { finalStateLevels, type LevelName, levelNames, writeOrderLevels } from '../properties/levels/names.ts'
 import { noArgument } from '../properties/signature.ts'
 import { isSpec, type Spec } from '../properties/spec.ts'
+import { adoptSpec } from '../properties/specs/index.ts'
 import { relaxExpiringLock, resolveLockExpiry } from '../properties/specs/lock.ts'
 import type { Untyped } from './disk.ts'
 
@@ -74,7 +75,7 @@ export function resolveConsistency(
   const given = consistency ?? (linearizable && { spec: linearizable, levels: ['linearizable'] as const })
   if (given === undefined) return undefined
   // Whether a fenced lock may expire depends on the calls that the test has, and not on those that one run happens to make.
-  const spec = resolveLockExpiry(given.spec, (f) => Object.hasOwn(calls, f))
+  const spec = resolveLockExpiry(adoptSpec(given.spec), (f) => Object.hasOwn(calls, f))
   return { ...given, spec: fitsCalls ? relaxExpiringLock(spec) : spec }
 }
 

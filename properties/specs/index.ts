@@ -82,3 +82,16 @@ export const specs: ReadonlyMap<string, Spec> = new Map(
 export function isCustomSpec({ name, operations }: Spec): boolean {
   return specs.get(name)?.operations !== operations
 }
+
+// Symbol.for: a user's module may import a second copy of this package, as it does if the command line is installed globally.
+const specsOfCopy = Symbol.for('counterpoint.specs')
+for (const { operations } of specs.values()) Object.defineProperty(operations, specsOfCopy, { value: specs })
+
+/** Replaces the members of another copy's built-in specification by those of this copy, since the checkers recognize them by identity. */
+export function adoptSpec(spec: Spec): Spec {
+  const origin = (Reflect.get(spec.operations, specsOfCopy) as typeof specs | undefined)?.get(spec.name)
+  const own = specs.get(spec.name)
+  if (origin === undefined || own === undefined || origin === own) return spec
+  const unchanged = (Object.keys(own) as (keyof Spec)[]).filter((member) => spec[member] === origin[member])
+  return { ...spec, ...Object.fromEntries(unchanged.map((member) => [member, own[member]])) }
+}
