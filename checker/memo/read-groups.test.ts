@@ -5,7 +5,8 @@ import { Machine } from '../engine/machine.ts'
 import { Space } from '../engine/space.ts'
 import { program } from '../language/program.ts'
 import { cells, ids } from '../language/slots.ts'
-import { groupByEqualReads, groupByReads } from './read-groups.ts'
+import { defaultSettings } from '../settings.ts'
+import { createSplitPolicy, groupByEqualReads, groupByReads } from './read-groups.ts'
 
 describe('grouping by read set', () => {
   const slots = [[0], [0, 1], [2], [1], [0, 1, 2]].map((all) => new Set(all))
@@ -16,12 +17,42 @@ describe('grouping by read set', () => {
     expect(groupByReads([0, 1, 2, 3, 4], slotsOf, false)).toEqual([[0, 1, 3, 4], [2]])
   })
 
+  it('compares an item with the largest read set of a group', () => {
+    const group = (...all: number[][]): number[][][] => groupByReads(all, (item) => new Set(item), false)
+    expect(group([0, 1], [0], [1], [0, 2])).toEqual([[[0, 1], [0], [1]], [[0, 2]]])
+    expect(
+      groupByEqualReads(
+        [
+          [0, 1],
+          [0, 2],
+          [2, 0],
+        ],
+        (item) => new Set(item),
+      ),
+    ).toEqual([
+      [[0, 1]],
+      [
+        [0, 2],
+        [2, 0],
+      ],
+    ])
+  })
+
   it('groups only adjacent items if order must be preserved', () => {
     expect(groupByReads([0, 1, 2, 3], slotsOf, true)).toEqual([[0, 1], [2], [3]])
   })
 
   it('groups adjacent items with equal read sets at the finest level', () => {
     expect(groupByEqualReads([0, 0, 1, 1, 0, 3], slotsOf)).toEqual([[0, 0], [1, 1], [0], [3]])
+  })
+
+  it.each([
+    [20, false],
+    [40, true],
+  ])('splits a group if 10 misses in %i lookups are more than about a third', (lookups, isKept) => {
+    const policy = createSplitPolicy({ ...defaultSettings, splitReviewMisses: 10 })
+    for (const _ of ids(10)) policy.miss(lookups)
+    expect(policy.on).toBe(isKept)
   })
 
   it("keeps caching a process's other actions when one of them reads the whole state", { tags: 'slow' }, () => {

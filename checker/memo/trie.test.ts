@@ -1,5 +1,7 @@
 import fc from 'fast-check'
+import range from 'lodash/range.js'
 import { describe, expect, it } from 'vitest'
+import { cacheUsage } from '../../core/cache-usage.ts'
 import { effort } from '../../core/testing/effort.ts'
 import { Trie, wholeSlots } from './trie.ts'
 
@@ -56,19 +58,49 @@ describe('a trie', () => {
     }
   })
 
-  it('uses memory proportional to its nodes when values are sparse', () => {
-    const trie = new Trie()
-    const root = trie.root()
-    for (let i = 0; i < 2000; i++) trie.record(root, [0], wholeSlots, Int32Array.of(i * 1_000_000), i)
-    expect(trie.bytes).toBeLessThan(2000 * 200)
-  })
-
   it('caches a function with an empty read set', () => {
     const trie = new Trie()
     const root = trie.root()
     expect(trie.find(root, new Int32Array(0))).toBe(-1)
     trie.record(root, [], wholeSlots, new Int32Array(0), 7)
     expect(trie.find(root, new Int32Array(0))).toBe(7)
+    trie.record(root, [], wholeSlots, new Int32Array(0), 8)
+    expect(trie.find(root, new Int32Array(0))).toBe(8)
+    expect(() => trie.record(root, [0], wholeSlots, ones, 1)).toThrow(expect.objectContaining({ code: 'impure' }))
+  })
+
+  it('keeps many trees apart, and reuses their roots after it has freed their nodes', () => {
+    const trie = new Trie()
+    const roots = range(100).map(() => trie.root())
+    const { bytes } = trie
+    const findAll = (): number[] => roots.flatMap((root) => range(4).map((value) => trie.find(root, Int32Array.of(value))))
+    const [filled, refilled] = range(2).map(() => {
+      for (const leaf of range(400)) trie.record(roots[leaf >> 2] as number, [0], wholeSlots, Int32Array.of(leaf % 4), leaf)
+      expect(findAll()).toEqual(range(400))
+      const used = trie.bytes
+      trie.clear()
+      expect([trie.bytes, new Set(findAll())]).toEqual([bytes, new Set([-1])])
+      return used
+    })
+    // 64 nodes of four integers, 128 roots and the pool.
+    expect([bytes, refilled]).toEqual([4 * (256 + 128 + 256), filled])
+  })
+
+  it('meters its nodes and leaves', () => {
+    const trie = new Trie()
+    const { bytes } = cacheUsage
+    trie.record(trie.root(), [0, 1], wholeSlots, ones, 0)
+    expect(cacheUsage.bytes - bytes).toBe(2 * 32 + 160)
+  })
+
+  it.each([
+    ['dense', 1, 20],
+    ['sparse', 1000, 140],
+  ])('stores %s children compactly', (_, step, bytesPerChild) => {
+    const trie = new Trie()
+    const root = trie.root()
+    for (const i of range(2000)) trie.record(root, [0], wholeSlots, Int32Array.of(i * step), i)
+    expect(trie.bytes).toBeLessThan(2000 * bytesPerChild)
   })
 
   it('misses when only a prefix of the path matches', () => {
@@ -85,6 +117,7 @@ describe('a trie', () => {
     trie.record(root, [0, 1], wholeSlots, ones, 0)
     expect(() => trie.record(root, [0, 2], wholeSlots, ones, 1)).toThrow('read a different part')
     expect(() => trie.record(root, [0], wholeSlots, ones, 1)).toThrow('read less')
+    expect(() => trie.record(root, [], wholeSlots, ones, 1)).toThrow(expect.objectContaining({ code: 'impure' }))
     expect(() => trie.record(root, [0, 1, 2], wholeSlots, ones, 1)).toThrow('read')
   })
 })
