@@ -43,14 +43,36 @@ export const areas: Readonly<Record<string, MutationArea>> = {
     tests: listTests('checker/liveness', 'fair-components boundary decide temporal'),
   },
   'transition-cache': {
-    sampleSize: 25,
-    sources: listSources('checker/memo', 'interner lookup memo projections read-groups representatives trie'),
-    tests: listTests('checker', 'memo/interner memo/lookup memo/trie engine/by-parts memo/read-groups memo/reading'),
+    sampleSize: 50,
+    sources: listSources(
+      'checker/memo',
+      'access-path int-matrix interner lookup memo patches projections read-groups read-set representatives tiers trie',
+    ),
+    tests: [
+      ...listTests('checker/memo', 'int-matrix interner read-set projections representatives lookup memoized-function trie tiers'),
+      ...listTests('checker', 'engine/by-parts memo/terms memo/read-groups memo/reading memo/purity memo/memo eviction'),
+    ],
+  },
+  'read-tracking': {
+    sampleSize: 50,
+    sources: listSources('checker/memo', 'drafts readers recorded-effect step-identity tracking'),
+    tests: listTests('checker', 'memo/reading memo/purity engine/by-parts encoded-cells memo/memo memo/drafts.slow identity.slow'),
+  },
+  inference: {
+    sampleSize: 50,
+    sources: [
+      ...listSources('checker/reduction/inference', 'cover-index dead-messages handlers inference scope'),
+      ...listSources('checker/strategies', 'inferring-expander'),
+    ],
+    tests: [
+      ...listTests('checker/reduction/inference', 'scope cover-index dead-messages handlers inference'),
+      ...listTests('checker', 'strategies/inferring-expander infer infer.reference'),
+    ],
   },
   'tla-caches': {
-    sampleSize: 25,
+    sampleSize: 50,
     sources: listSources('tla', 'values/caches codegen/linker codegen/memo-table'),
-    tests: listTests('tla', 'values/caches caching'),
+    tests: listTests('tla', 'codegen/memo-table codegen/linker values/caches caching codegen/generator'),
   },
   races: {
     sampleSize: 50,
