@@ -73,22 +73,25 @@ describe('the flat table', () => {
     expect(findAll()).toEqual([-1, -1])
   })
 
+  it('is not allocated for a function that reads nothing', () => {
+    const { lookup } = createLookup(range(3), bySlotsOnly)
+    lookup.record([], Int32Array.of(0, 0, 0), 0)
+    expect([lookup.bytes, lookup.find(Int32Array.of(1, 1, 1))]).toEqual([0, 0])
+  })
+
   it('grows only when a slot outgrows its bits, and is dropped above 18 bits', () => {
     const values = range(3)
     const { lookup } = createLookup(values, bySlotsOnly)
-    lookup.record([], Int32Array.of(0, 0, 0), 0)
-    expect([lookup.bytes, lookup.find(Int32Array.of(1, 1, 1))]).toEqual([0, 0])
-    const other = createLookup(values, bySlotsOnly).lookup
-    other.record([0, 1], Int32Array.of(0, 0, 0), 0)
+    lookup.record([0, 1], Int32Array.of(0, 0, 0), 0)
     const entries = [3, 4, 5, 511, 513].map((size) => {
       values.length = size
-      other.adapt()
-      return other.bytes / Int32Array.BYTES_PER_ELEMENT
+      lookup.adapt()
+      return lookup.bytes / Int32Array.BYTES_PER_ELEMENT
     })
     expect(entries).toEqual([2 ** 4, 2 ** 4, 2 ** 6, 2 ** 18, 0])
   })
 
-  it('grows if only one of its slots does', () => {
+  it('grows even if only one of its slots does', () => {
     const sizes = [1, 1]
     const lookup = new Lookup(new Trie(), createProjections([]), (slot) => sizes[slot] as number, defaultSettings)
     lookup.record([0, 1], Int32Array.of(0, 1), 7)

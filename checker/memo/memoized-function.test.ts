@@ -156,12 +156,12 @@ describe('a cached function', () => {
     expect(failAfter()).toThrow(/threw: undefined$/)
   })
 
-  it.each([false, true])('gets real objects from its first run if the model needs them: %s', (needsRealObjects) => {
+  it.each([false, true])('gets real objects from its first run only if the model needs them (needed: %s)', (needsRealObjects) => {
     const { f, stateOf } = memoize(() => [calls.current?.isNative, calls.current?.isCloning], { context: { needsRealObjects } })
     expect(f.ask(stateOf([0]))).toEqual([needsRealObjects, needsRealObjects])
   })
 
-  it.each(['cached', 'direct'] as const)('compares the runs on equal candidates, by its route only if the tier is direct: %s', (tier) => {
+  it.each(['cached', 'direct'] as const)('compares its runs on equal candidates by its route only in a direct run (tier: %s)', (tier) => {
     const pick = (candidates: readonly number[], agree: () => boolean) => () => {
       const run = (): number => pickAmongEqual(candidates, () => new UserError('bad-model', 'ambiguous'))
       const { f, stateOf, takeRuns } = memoize(run, { tier, route: { agree } })
@@ -242,7 +242,7 @@ describe('the purity check', () => {
     for (const route of [{}, null]) expect(ask([1, 2, 2, 2], route)).toThrow(differs)
   })
 
-  it('is not needed to notice a function that reads in another order after the same values', () => {
+  it('rejects a function that reads in another order after the same values, even if the check is off', () => {
     let runs = 0
     const { f, stateOf } = memoize((s) => (runs++ === 0 ? s.w : s.v[0]))
     f.ask(stateOf([0], 0))

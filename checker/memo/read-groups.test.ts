@@ -20,22 +20,10 @@ describe('grouping by read set', () => {
   it('compares an item with the largest read set of a group', () => {
     const group = (...all: number[][]): number[][][] => groupByReads(all, (item) => new Set(item), false)
     expect(group([0, 1], [0], [1], [0, 2])).toEqual([[[0, 1], [0], [1]], [[0, 2]]])
-    expect(
-      groupByEqualReads(
-        [
-          [0, 1],
-          [0, 2],
-          [2, 0],
-        ],
-        (item) => new Set(item),
-      ),
-    ).toEqual([
-      [[0, 1]],
-      [
-        [0, 2],
-        [2, 0],
-      ],
-    ])
+  })
+
+  it('treats read sets of one size as equal only if they have the same slots, in any order', () => {
+    expect(groupByEqualReads(['01', '02', '20'], (item) => new Set(Array.from(item, Number)))).toEqual([['01'], ['02', '20']])
   })
 
   it('groups only adjacent items if order must be preserved', () => {

@@ -85,12 +85,12 @@ describe('representatives are used', () => {
   })
 
   it.each([
-    [2, true],
-    [3, false],
-  ])('only if all parts are at most twice those that a state reads, with %i caches', (caches, isRare) => {
+    [2, false],
+    [3, true],
+  ])('only if all parts are at most twice those that a state reads, with %i caches', (caches, isUsed) => {
     const { representatives, read, represent } = createRepresentatives({ partsPerRead: 2 }, range(caches))
     // Each verdict reads two of 12 parts.
     for (const i of range(6)) representatives.add([read(0, `x${i}`), read(0, `y${i}`)])
-    expect(represent([0, 1])).toEqual([0, isRare ? 1 : 0])
+    expect(represent([0, 1])).toEqual([0, isUsed ? 0 : 1])
   })
 })

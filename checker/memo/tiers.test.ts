@@ -15,13 +15,14 @@ afterEach(() => {
   vi.restoreAllMocks()
 })
 
+const ignore = (): void => {}
+
 describe('a tier', () => {
   /** Returns a function that makes calls, of which one in `missEvery` would miss the cache, and returns the share of direct ones. */
   function simulate(subject: TierSubject, release: () => void = () => {}) {
     const host = { settings: defaultSettings, memo: { runs: 1e6 }, successors: { hasDirectGroup: false } }
     const tier = new Tier(new Tiers(true, host), subject)
     tier.register({ release })
-    const ignore = (): void => {}
     return (calls: number, missEvery: number, areHitsEmpty = false) => {
       let directCalls = 0
       for (let call = 0; call < calls; call++) {
@@ -80,7 +81,6 @@ describe('a tier of a model with plain fields', () => {
   function countCachedLookups(countMisses: (lookups: number) => number): number {
     const host = { settings: defaultSettings, memo: { runs: 1e6 }, successors: { hasDirectGroup: true }, plainEvaluator: {} }
     const tier = new Tier(new Tiers(true, host), 'actions')
-    const ignore = (): void => {}
     let [lookups, misses] = [0, 0]
     const lookUp = (): void => {
       if (countMisses(++lookups) <= misses) return
@@ -108,8 +108,6 @@ describe('a tier of a model with plain fields', () => {
 })
 
 describe('the schedule of a tier', () => {
-  const ignore = (): void => {}
-
   function createTiers(changes: Partial<TierHost> = {}, settings: Partial<EngineSettings> = {}): Tiers {
     const host = { settings: { ...defaultSettings, ...settings }, memo: { runs: 1e6 }, successors: { hasDirectGroup: false } }
     return new Tiers(true, { ...host, ...changes })

@@ -124,7 +124,7 @@ describe('a lifted function', () => {
     for (let i = 0; i < 2; i++) expect(() => run(f, 2)).toThrow('cannot evaluate')
   })
 
-  it('from cacheLast is evaluated again only for other arguments', () => {
+  it('that cacheLast returns keeps its result until an argument changes', () => {
     const linker = new Linker()
     const run = compile(linker, linker.cacheLast('[s0]'))
     expect(run(1)).toBe(run(1))

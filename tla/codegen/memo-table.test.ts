@@ -57,7 +57,7 @@ describe('a memo table', () => {
   it('frees its entries once after an eviction, and stays in use', () => {
     const table = new MemoTable(2, true)
     cacheUsage.generation++
-    expect([runTrial(table, 0, 0), runTrial(table, 0, 0)]).toEqual([paused(0), kept])
+    expect([runTrial(table, 0, 0), runTrial(table, 0, 0)]).toEqual([{ isKept: false, pause: 0 }, kept])
   })
 })
 

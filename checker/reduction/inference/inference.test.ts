@@ -52,7 +52,7 @@ function infer(model: Model, symmetry = false) {
   return { result, machine, states, inference: search.inference as Inference, inboxes: machine.program.networks[0]?.slots ?? [] }
 }
 
-describe.each([false, true])('inference with symmetry: %s', (symmetry) => {
+describe.each([false, true])('inference with `symmetry: %s`', (symmetry) => {
   it('stores no message that stays ignored, and tells which inboxes have held one', () => {
     const { result, machine, states, inference, inboxes } = infer(createPhases(3, false), symmetry)
     const { values } = machine
