@@ -2,13 +2,14 @@ import range from 'lodash/range.js'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { functionOf, setOf } from '../values/value.ts'
 import { Linker, listFreeNames, rename } from './linker.ts'
-import { iterations, memoBits, memoPolicy } from './memo-table.ts'
+import { iterations, MemoTable, memoBits, memoPolicy } from './memo-table.ts'
 import { apply, FieldSite, readField, tryApply } from './runtime.ts'
 
 const usualPolicy = { ...memoPolicy }
 afterEach(() => {
   Object.assign(memoPolicy, usualPolicy)
   vi.unstubAllGlobals()
+  vi.restoreAllMocks()
 })
 
 /** Compiles an expression to a function of the unprimed variables. */
@@ -137,10 +138,12 @@ describe('a lifted function', () => {
     expect([...calls, ...calls].filter((args) => run(...args) !== args.join())).toEqual([])
   })
 
-  it('spreads its results over the table', () => {
+  it('spreads its results over the table, and writes none beyond its end', () => {
+    const allocate = vi.spyOn(MemoTable.prototype, 'allocate')
     const { run, counter } = liftJoin('recursion', () => ['s0', 's1'])
     for (let n = 0; n < 800; n++) run(n % 20, Math.floor(n / 20) % 20)
     expect(counter.calls).toBeLessThan(480)
+    expect(allocate.mock.results.map(({ value }) => value.length)).toEqual([3 * 2 ** memoBits])
   })
 
   it.each([

@@ -34,7 +34,9 @@ function createVerdicts(findReads: FindReads) {
   }
 }
 
-it('discards a message exactly if all reachable values ignore it, and reports each value where that is later refuted', () => {
+it('discards a message exactly if all reachable values ignore it, and reports each value where that is later refuted', {
+  tags: 'slow',
+}, () => {
   const messages = [0, 1, 1, 2]
   let refutations = 0
   for (const seed of range(25)) {
@@ -80,6 +82,14 @@ it('runs the handlers once for each message and value, and counts that as work',
   expect([findReads.mock.calls.length, verdicts.work]).toEqual([3 * 2 * 5, 3 * 2 * 5])
   addEdge(0, 3)
   expect(verdicts.work).toBe(30 + 6 / 16)
+})
+
+it('reuses the verdict at a value that an earlier search has only passed through', () => {
+  const findReads = vi.fn<FindReads>(() => [0])
+  const { addEdge, keep } = createVerdicts(findReads)
+  for (const from of [0, 2]) addEdge(from, 1)
+  expect([0, 2].flatMap((at) => keep(at, [0]).flat())).toEqual([])
+  expect(findReads).toHaveBeenCalledTimes(inboxSlots.length * 3)
 })
 
 it('filters the contents of an inbox once for each value, and remembers those that have lost a message', () => {

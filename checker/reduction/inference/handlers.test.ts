@@ -1,3 +1,4 @@
+import meanBy from 'lodash/meanBy.js'
 import range from 'lodash/range.js'
 import { describe, expect, it } from 'vitest'
 import { UserError } from '../../../core/errors.ts'
@@ -118,7 +119,7 @@ describe('the sample of states', () => {
     ['the last step that changes the state', (s) => s.a < 3 && s.a++, {}, 4],
     ['the boundary', (s) => s.a++, { boundary: (s: State) => s.a < 5 }, 5],
     ['an error', (s) => s.a++ === 2 && expect.unreachable(), {}, 3],
-  ])('has 32 walks that end at %s', (_, start, spec, length) => {
+  ])('has 32 walks that end at %s', { tags: 'slow' }, (_, start, spec, length) => {
     expect(listWalks([], start, spec).map((walk) => walk.map(({ a }) => a))).toEqual(range(32).map(() => range(length)))
   })
 
@@ -127,13 +128,20 @@ describe('the sample of states', () => {
     expect(new Set(walks.map(({ length }) => length))).toEqual(new Set([2]))
   })
 
-  it('gives each delivery the weight of a whole other action, and varies the steps of that', () => {
-    const start: Handler['then'] = (s, i) => {
-      if (s.a === 0) for (const message of range(9)) s.net.send(0, 1, message)
-      if (s.a < 20) s.a += 10 + i
+  it('gives each delivery the weight of a whole other action', () => {
+    const start: Handler['then'] = (s) => {
+      if (s.a++ === 0) for (const message of range(3)) s.net.send(0, 1, message)
     }
-    const walks = listWalks([{ when: (s) => s.b === 0, then: (s) => s.b++ }], start)
-    expect(walks.filter((walk) => walk[2]?.b === 1).length).toBeGreaterThan(24)
+    const resend: Handler = { then: (s, node, message) => [s.b++, s.net.send(0, node, message)] }
+    const walks = listWalks([resend], start, { boundary: (s: State) => s.a + s.b <= 16 })
+    // After the first step, three deliveries compete with the ten instances of `start`.
+    expect(meanBy(walks, (walk) => walk.at(-1)?.b) / 15).toBeCloseTo(3 / 4, 1)
+  })
+
+  it('varies the instance of an action that it takes', () => {
+    const walks = listWalks([], (s, i) => {
+      s.a ||= 1 + i
+    })
     expect(new Set(walks.map((walk) => walk[1]?.a)).size).toBeGreaterThan(5)
   })
 })

@@ -1,10 +1,15 @@
 import range from 'lodash/range.js'
-import { describe, expect, it, vi } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { finish } from '../../../core/generators.ts'
 import { cell, cells, check, defineModel, ids, type Model, network, perId, program } from '../../index.ts'
 import { prepareSearch } from '../../run-search.ts'
 import { DeadMessages } from './dead-messages.ts'
+import { Handlers } from './handlers.ts'
 import type { Inference } from './inference.ts'
+
+afterEach(() => {
+  vi.restoreAllMocks()
+})
 
 /**
  * One node gets a message after its phase has passed 0, and ignores it. If `wraps`, the phases can return to 0 once `delay` steps have
@@ -64,24 +69,41 @@ describe.each([false, true])('inference with `symmetry: %s`', (symmetry) => {
     expect([inference.listFilteredValues(0), inference.hasRefutedGuess]).toEqual([[], false])
   })
 
-  it.each([0, 1, 2, 5, 20])('finds the delivery of a message that is revived %i steps after it was discarded', (delay) => {
-    for (const nodes of [1, 2, 3])
-      expect(check(createPhases(nodes, true, delay), { reduce: 'infer', symmetry })).toMatchObject({
-        verdict: 'violated',
-        reduce: { isInferred: true },
-      })
-  })
+  it.each([0, 1, 2, 5, 20])(
+    'finds the delivery of a message that is revived %i steps after it was discarded',
+    { tags: 'slow' },
+    (delay) => {
+      for (const nodes of [1, 2, 3])
+        expect(check(createPhases(nodes, true, delay), { reduce: 'infer', symmetry })).toMatchObject({
+          verdict: 'violated',
+          reduce: { isInferred: true },
+        })
+    },
+  )
 })
 
 it('gives the scopes of all nodes the same graph, although a symmetric search moves only some of the nodes', () => {
   const discard = vi.spyOn(DeadMessages.prototype, 'discard')
   const { inference, machine } = infer(createPhases(4, false), true)
   const all = [...new Set(discard.mock.contexts as DeadMessages[])]
-  discard.mockRestore()
   const graphs = all.map(({ scope: { slots, examples, successors } }) => {
     const phaseOf = (value: number): unknown => slots.map((slot) => machine.values.valueOf(slot, examples[value]?.[slot] as number))
     return successors.flatMap((targets, from) => targets.map((to) => `${phaseOf(from)}>${phaseOf(to)}`)).sort()
   })
   expect(graphs).toEqual(range(4).map(() => ['0>1', '1>2']))
   expect(inference.verdictCount).toBe(all.reduce((sum, { work }) => sum + work, 0))
+})
+
+it.each([0, 1, 2])('gives every inbox a scope by symmetry if the sample has messages only for node %i', (node) => {
+  const { sampleStates } = Handlers.prototype
+  vi.spyOn(Handlers.prototype, 'sampleStates').mockImplementation(function (this: Handlers, initial, boundary) {
+    const others = this.inboxes.toSpliced(node, 1)
+    return sampleStates.call(this, initial, boundary).filter((state) => others.every((slot) => state[slot] === initial(0)[slot]))
+  })
+  const discard = vi.spyOn(DeadMessages.prototype, 'discard')
+  const { values } = infer(createPhases(3, false), true).machine
+  const scopes = [...new Set(discard.mock.contexts as DeadMessages[])].map(({ inboxes, scope }) =>
+    [...inboxes, ...scope.slots].map((slot) => values.nameOf(slot)).join(' '),
+  )
+  expect(scopes.sort()).toEqual(range(3).map((i) => `net.inbox[${i}] phase[${i}]`))
 })
