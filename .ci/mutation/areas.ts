@@ -56,7 +56,10 @@ export const areas: Readonly<Record<string, MutationArea>> = {
   'read-tracking': {
     sampleSize: 50,
     sources: listSources('checker/memo', 'drafts readers recorded-effect step-identity tracking'),
-    tests: listTests('checker', 'memo/reading memo/purity engine/by-parts encoded-cells memo/memo memo/drafts.slow identity.slow'),
+    tests: listTests(
+      'checker',
+      'memo/tracking memo/reading memo/purity engine/by-parts encoded-cells memo/memo memo/drafts.slow identity.slow',
+    ),
   },
   inference: {
     sampleSize: 50,
