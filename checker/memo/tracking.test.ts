@@ -247,6 +247,13 @@ describe('a change inside a cell', () => {
     ])
   })
 
+  it('is dropped with an element that a shorter length cuts off', () => {
+    const { get, tracker, values } = beginEffect({ v: [{ x: 1 }] })
+    get(v)[0].x = 2
+    get(v).length = 0
+    expect(tracker.finish().operations.map(([, id]) => values.operationAt(id).given)).toEqual([[{ path: [], length: 0 }]])
+  })
+
   it('has the same operation exactly if it makes the same changes to the same slot', () => {
     const { get, tracker, begin, values } = beginRun({ v: before, w: before })
     const operation = vi.spyOn(values, 'operation')
