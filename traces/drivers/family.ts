@@ -30,7 +30,11 @@ export interface ProtocolFamily {
   /** Returns the properties that a finished search could not check, because the driver never reported what they are about. */
   readonly listUnobservable?: (driver: NodeDriver) => readonly string[]
   /** Returns the properties that nothing in a finished search could have violated, each with the reason. */
-  readonly explainUntested?: (driver: NodeDriver, wasTaken: (action: string) => boolean) => Readonly<Record<string, string>>
+  readonly explainUntested?: (
+    driver: NodeDriver,
+    wasTaken: (action: string) => boolean,
+    constants: Program['constants'],
+  ) => Readonly<Record<string, string>>
   readonly simulation: SimulationPreset
   /** Returns a small search for each kind of fault that the default constants omit. Every correct implementation must pass them. */
   readonly listFaultBudgets: (context: CheckContext) => FaultBudgets
@@ -59,7 +63,12 @@ const readProperties = [
 ]
 
 /** Returns the result of a family's `explainUntested`, and the properties of reads if none succeeded. */
-export function explainUntested(family: ProtocolFamily, driver: NodeDriver, wasTaken: (action: string) => boolean): Record<string, string> {
+export function explainUntested(
+  family: ProtocolFamily,
+  driver: NodeDriver,
+  wasTaken: (action: string) => boolean,
+  constants: Program['constants'],
+): Record<string, string> {
   const hasRead = driver.listRequests().some(({ name, outcome }) => name === 'read' && outcome === 'ok')
-  return { ...(!hasRead && fillRecord(readProperties, 'no read was answered')), ...family.explainUntested?.(driver, wasTaken) }
+  return { ...(!hasRead && fillRecord(readProperties, 'no read was answered')), ...family.explainUntested?.(driver, wasTaken, constants) }
 }

@@ -164,7 +164,7 @@ async function searchNearTrace(
   if (compared?.path) await session.confirm(compared.path)
   const divergence = withMessage(compared?.divergence ?? null, trace)
   const obstacle = findRunObstacle(session, guide, searched) ?? explainUnchecked(session, trace, options)
-  const untested = explainUntested(family, driver, (action) => actions.has(action))[trace.property]
+  const untested = explainUntested(family, driver, (action) => actions.has(action), searched.constants)[trace.property]
   return {
     result: { ...common, ...concludeRuns(runs, obstacle ?? untested ?? null), property: null, trace: null, divergence },
     path: compared?.path ?? null,

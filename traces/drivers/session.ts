@@ -253,7 +253,7 @@ export class DriverSession {
   #markUntested(result: CheckResult, tested: ReadonlySet<string>): CheckResult {
     if (result.verdict !== 'holds') return result
     const wasTaken = (action: string): boolean => Boolean(result.actions[action]?.taken)
-    const reasons = Object.entries(explainUntested(this.family, this.driver, wasTaken))
+    const reasons = Object.entries(explainUntested(this.family, this.driver, wasTaken, result.constants))
     const untested = reasons.filter(([name]) => name in result.properties && !tested.has(name))
     const properties = { ...result.properties }
     for (const [name, reason] of untested)

@@ -36,6 +36,18 @@ describe('a store without optional features', () => {
     expect(violations).toMatchObject([{ property: 'freshReads' }])
   })
 
+  it('claims no session guarantee that its clients have too few operations to violate', async () => {
+    const checkSessions = (changes: object): ReturnType<typeof checkDriver> =>
+      checkDriver('dynamo', { driver: minimal(), constants: { check: 'sessions', R: 1, crashes: 0, ...changes } })
+    const { verdict, properties } = await checkSessions({})
+    expect(verdict).toBe('inconclusive')
+    for (const name of ['monotonicReads', 'readYourWrites', 'monotonicWrites', 'writesFollowReads'])
+      expect(properties[name]).toMatchObject({ verdict: 'inconclusive', message: expect.stringContaining('not tested: it needs') })
+    expect((await checkSessions({ context: true })).violations).toMatchObject([{ property: 'readYourWrites' }])
+    const single = await checkSessions({ nodes: 1, N: 1, context: true, reads: 2 })
+    expect(Object.values(single.properties).filter((property) => property.verdict !== 'holds')).toEqual([])
+  })
+
   it('does not pass by refusing every request', async () => {
     const { verdict, properties } = await checkDriver('dynamo', { driver: minimal('refuses'), constants: small })
     expect([verdict, properties['allAnswered']?.trace]).toEqual(['violated', null])

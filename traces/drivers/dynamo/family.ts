@@ -51,6 +51,7 @@ export const dynamoFamily: ProtocolFamily = {
     },
     restarts: ['restart'],
   },
+  explainUntested: (_, __, constants) => explainUntestedSessions(constants as DynamoConstants),
   listFaultBudgets,
   listSparedEvents: (_, { nodes, N, quorum }) => (nodes !== N && quorum === 'strict' ? ['requests on nodes that are not replicas'] : []),
   createGuide: createDynamoGuide,
@@ -63,6 +64,29 @@ export const dynamoFamily: ProtocolFamily = {
       })),
     real: (nodes, trace) => nodes.slice(0, Number(trace.constants['N'])).map(({ values }) => ({ values: sortValues(values as number[]) })),
   },
+}
+
+/** Returns the session guarantees that the clients have too few operations to violate, each with constants that test it. */
+function explainUntestedSessions(c: DynamoConstants): Record<string, string> {
+  const { versions, context, blind, deletes, writers, writes, readers, reads } = c
+  // A deletion does not count, because a read cannot tell it from the initial value.
+  const values = writers * writes - Number(deletes)
+  // These are the most reads that one client can make after the given number of writes.
+  const countWriterReads = (after: number): number => (context ? writes - Math.max(0, after - (writers - 1) * writes) : 0)
+  const countReads = (after: number): number => (values < after ? 0 : Math.max(readers > 0 ? reads : 0, countWriterReads(after)))
+  // Siblings show a wrong order in one read, and a register only in two.
+  const seesOrder = countReads(2) >= (versions === 'lww' ? 2 : 1)
+  // A sibling descends from its writer's last read, so another client can miss only what an earlier read returned.
+  const canMissRead = versions === 'lww' || blind || (countWriterReads(1) > 1 && writers + readers > 1)
+  const order = 'deletes=false, readers=1 and reads=2'
+  return {
+    ...(countReads(1) < 2 && { monotonicReads: 'it needs writes=2, readers=1 and reads=2' }),
+    ...(!(context && writers > 0 && writes > 1) && { readYourWrites: 'it needs context=true and writes=2' }),
+    ...(!(seesOrder && writes > 1) && { monotonicWrites: `it needs writes=2, ${order}` }),
+    ...(!(seesOrder && context && canMissRead) && {
+      writesFollowReads: `it needs context=true, writes=${versions === 'lww' ? 2 : 3}, ${order}`,
+    }),
+  }
 }
 
 /** Returns a search for each kind of fault except a crash, which the main search has. */

@@ -118,7 +118,7 @@ class FamilySampler {
       longest = Math.max(longest, state.steps.length)
       const untested = [
         ...(family.listUnobservable?.(driver) ?? []),
-        ...Object.keys(explainUntested(family, driver, (name) => actions.has(name))),
+        ...Object.keys(explainUntested(family, driver, (name) => actions.has(name), state.program.constants)),
       ]
       for (const name of state.program.properties.keys()) if (!untested.includes(name)) tested.add(name)
       if (run.finding !== null) trace = await this.#createTrace(run)
