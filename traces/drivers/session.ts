@@ -236,19 +236,19 @@ export class DriverSession {
       (name) => result.properties[name]?.trace === null && !tested.has(name),
     )
     if (unobservable.length === 0) return result
-    const checked = Object.entries(result.properties).filter(([name]) => !unobservable.includes(name))
+    const properties = Object.fromEntries(Object.entries(result.properties).filter(([name]) => !unobservable.includes(name)))
     const reason = `the driver does not report what ${unobservable.join(' and ')} would check`
     return {
       ...result,
-      properties: Object.fromEntries(checked),
+      properties,
       unchecked: [...result.unchecked, ...unobservable],
-      ...(checked.length === 0 && result.limit === null && { verdict: 'inconclusive', reason }),
+      ...(result.verdict === 'holds' && isVacuous(properties) && { verdict: 'inconclusive', reason }),
     }
   }
 
   /**
-   * Marks a property as inconclusive if nothing exercised it. The whole check is inconclusive if no property was exercised, or no election
-   * succeeded.
+   * Marks a property as inconclusive if nothing exercised it. The whole check is inconclusive if that leaves only `noFailure` and
+   * witnesses, or if no election succeeded.
    */
   #markUntested(result: CheckResult, tested: ReadonlySet<string>): CheckResult {
     if (result.verdict !== 'holds') return result
@@ -258,9 +258,7 @@ export class DriverSession {
     const properties = { ...result.properties }
     for (const [name, reason] of untested)
       properties[name] = { ...(properties[name] as PropertyResult), verdict: 'inconclusive', message: `not tested: ${reason}` }
-    const decisive = untested.find(
-      ([name]) => (name === 'electionSafety' && wasTaken('election')) || untested.length === Object.keys(properties).length,
-    )
+    const decisive = untested.find(([name]) => isVacuous(properties) || (name === 'electionSafety' && wasTaken('election')))
     return { ...result, properties, ...(decisive && { verdict: 'inconclusive', reason: `${decisive[0]} was not tested: ${decisive[1]}` }) }
   }
 
@@ -291,6 +289,13 @@ export class DriverSession {
       ...(this.driver.hasMerged ? [keys] : []),
     ]
   }
+}
+
+/** Whether nothing holds except `noFailure` and witnesses. */
+function isVacuous(properties: CheckResult['properties']): boolean {
+  return Object.entries(properties).every(
+    ([name, { kind, verdict }]) => verdict !== 'holds' || kind === 'sometimes' || name === 'noFailure',
+  )
 }
 
 function describeWalks({ swarm }: FamilySimulation): string[] {

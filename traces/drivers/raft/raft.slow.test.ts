@@ -101,7 +101,10 @@ describe('the properties of real Raft nodes', () => {
   })
 
   it.each<[string, Scripts]>([
-    ['a null log and other spellings of roles', [[{ role: 'Follower', log: null }, { role: 'PRE_CANDIDATE' }, { role: 'Candidate' }]]],
+    [
+      'a null log and other spellings of roles',
+      [[{ role: 'Follower', log: null }, { role: 'PRE_CANDIDATE' }, { role: 'Candidate' }, { role: 'Leader' }]],
+    ],
     [
       'a commit index that is not persisted',
       [
@@ -191,4 +194,13 @@ describe('a driver that accepts no requests', () => {
 it('rejects isElected if node 0 does not become the leader', async () => {
   const driver = scriptedDriver([[{}]])
   await expect(checkDriver('raft', { driver, constants: { servers: 1, isElected: true } })).rejects.toThrow(/node 0 is a follower/)
+})
+
+it.each([
+  ['inconclusive', ['noFailure', 'preVoteKeepsTerms']],
+  ['inconclusive', ['noFailure', 'logMatching']],
+  ['holds', ['noFailure']],
+])('has the verdict %s for %j if only noFailure can be tested', async (verdict, properties) => {
+  const constants = { servers: 2, elections: 1 }
+  expect(await checkDriver('raft', { driver: electionDriver(), constants, properties })).toMatchObject({ verdict })
 })
