@@ -119,6 +119,17 @@ export class NodeDriver {
     return this.#states.some(({ outputs }) => [...outputs.values()].some((output) => !('failed' in output) && predicate(output)))
   }
 
+  /** Whether a message of this kind has changed the `state` of some node. */
+  hasReactedTo(kind: string): boolean {
+    return this.#states.some(({ history, outputs }) =>
+      [...outputs].some(([line, output]) => {
+        const input = JSON.parse(line) as NodeInput
+        if (input.do !== 'receive' || input.message.kind !== kind || 'failed' in output) return false
+        return !sameJson(output.state, (history?.reply as NodeReply | undefined)?.state ?? null)
+      }),
+    )
+  }
+
   /** Returns the requests so far that expect an answer, one for each ID, with the best outcome that it has had. */
   listRequests(): { readonly name: string; readonly outcome: NodeAnswer['outcome'] }[] {
     return [...this.#requests.values()]

@@ -56,7 +56,12 @@ function listUnobservable(driver: NodeDriver): string[] {
 
 function explainUntested(driver: NodeDriver, wasTaken: (action: string) => boolean): Record<string, string> {
   const reasons = listUnmetStates(driver).flatMap(({ properties, reason }) => (reason === null ? [] : [fillRecord(properties, reason)]))
-  return Object.assign({}, ...reasons, !wasTaken('stabilize') && { recovers: 'it needs recoveries=1' })
+  return Object.assign(
+    {},
+    ...reasons,
+    !wasTaken('stabilize') && { recovers: 'it needs recoveries=1' },
+    !driver.hasReactedTo('timeoutNow') && { transferCompletes: 'no node campaigned on a message of the kind timeoutNow' },
+  )
 }
 
 function listUnmetStates(driver: NodeDriver): typeof exercisingStates {

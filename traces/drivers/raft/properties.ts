@@ -39,7 +39,7 @@ interface ExercisingState {
   readonly reason: string | null
 }
 
-/** `preVoteKeepsTerms` is missing, because it needs the kinds of the messages. */
+/** `preVoteKeepsTerms` and `transferCompletes` are missing, because they need the kinds of the messages. */
 export const exercisingStates: readonly ExercisingState[] = [
   { properties: ['electionSafety', 'termGrows'], isMet: isLeading, reason: 'no leader was elected' },
   { properties: ['leaderAppendOnly', 'logMatching'], isMet: (state) => logOf(state).length > 0, reason: 'no entry was appended' },

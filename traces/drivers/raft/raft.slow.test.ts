@@ -197,6 +197,16 @@ it('rejects isElected if node 0 does not become the leader', async () => {
 })
 
 it.each([
+  ['no node sends timeoutNow', [], 'inconclusive'],
+  ['the target ignores timeoutNow', ['sends-timeout-now'], 'inconclusive'],
+  ['the target campaigns', ['sends-timeout-now', 'obeys-timeout-now'], 'holds'],
+])('claims transferCompletes only if a transfer begins an election, when %s', async (_, switches, verdict) => {
+  const driver = electionDriver('accepts-transfer', ...switches)
+  const result = await checkDriver('raft-leadership', { driver, constants: { servers: 2 }, strategy: 'bfs' })
+  expect(result).toMatchObject({ verdict: 'holds', properties: { transferCompletes: { verdict } } })
+})
+
+it.each([
   ['inconclusive', ['noFailure', 'preVoteKeepsTerms']],
   ['inconclusive', ['noFailure', 'logMatching']],
   ['holds', ['noFailure']],

@@ -39,7 +39,7 @@ print({
   driver: has('version-3') ? 3 : 1,
   name: 'election',
   network: has('fifo') ? 'fifo' : 'unordered',
-  requests: [],
+  requests: has('accepts-transfer') ? ['transfer'] : [],
   quiet: has('quiet'),
 })
 

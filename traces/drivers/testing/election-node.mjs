@@ -9,8 +9,11 @@ export function stepNode(before, input, switches) {
   const sent = []
   if (input.do === 'restart')
     Object.assign(node, { role: 'follower', voters: [], vote: switches.includes('forgets-vote') ? null : node.vote })
+  const isTold = input.message?.kind === 'timeoutNow' && switches.includes('obeys-timeout-now')
+  if (input.f === 'transfer' && switches.includes('sends-timeout-now'))
+    sent.push({ to: input.value, message: { kind: 'timeoutNow', term: node.term } })
   // With `node-2-waits`, that node never becomes a candidate, as if it lost every pre-vote.
-  if (input.do === 'timer' && !(switches.includes('node-2-waits') && node.id === 2)) {
+  if ((input.do === 'timer' || isTold) && !(switches.includes('node-2-waits') && node.id === 2)) {
     Object.assign(node, { role: 'candidate', term: node.term + 1, vote: node.id, voters: [node.id] })
     const wire = switches.includes('new-encoding') ? 'v2' : 'v1'
     for (let to = 0; to < node.nodes; to++) if (to !== node.id) sent.push({ to, message: { kind: 'requestVote', term: node.term, wire } })
