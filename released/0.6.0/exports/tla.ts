@@ -1,0 +1,4 @@
+export {
+  type TlaOptions,
+  loadTla,
+} from 'counterpoint/tla'

@@ -1,0 +1,17 @@
+export {
+  type ConsistencyLevel,
+  type ConsistencyOptions,
+  type InvariantOptions,
+  type IsolationMatcherOptions,
+  toHold,
+  toBreak,
+  toBeExplainedBy,
+  toBeLinearizable,
+  toBeSequentiallyConsistent,
+  toSatisfy,
+  toBeSerializable,
+  toBeStrictSerializable,
+  toBeSnapshotIsolated,
+  toSatisfyIsolation,
+  toKeepInvariant,
+} from 'counterpoint/vitest'
