@@ -10,7 +10,7 @@ import { thrownText } from '../core/errors.ts'
 import { startTestPostgres } from '../races/testing/postgres.ts'
 import { root, run, work } from './tarball-projects.ts'
 
-const releaseCommits = ['4ef28b0', '17b6742', '319a15b', 'c8a7f8f', '6fa0ce4', '2871db2', '0aa8beb']
+const releaseCommits = ['4ef28b0', '17b6742', '319a15b', 'c8a7f8f', '6fa0ce4', '2871db2', '0aa8beb', '85d0a2d']
 /** The tests that expect one particular counterexample, where the search now reports another. Their current versions still run. */
 const outdatedTests = ['node-persist 4.0.4 (drops|never makes) a write', 'node-json-db 3.0.0 loses what is pushed']
 const vitestOptions = ['--testTimeout=600000', '--hookTimeout=600000', `--testNamePattern=^(?!.*(${outdatedTests.join('|')}))`]
