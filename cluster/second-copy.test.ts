@@ -1,3 +1,4 @@
+import { inspect } from 'node:util'
 import { expect, it, vi } from 'vitest'
 import { type Spec, specs } from '../properties/index.ts'
 import { checkBriefly } from './testing/check.ts'
@@ -16,4 +17,9 @@ it.each([
   const summarize = async (spec: Spec) => (await checkBriefly({ ...createStore(), consistency: { spec, levels: ['eventual'] } })).summary
   const expected = await summarize(own)
   expect([await summarize(other), await summarize({ ...other })]).toEqual([expected, expected])
+})
+
+// `it.each` prints hidden members for `%o`, and runs out of memory if the specifications refer to each other.
+it('prints a built-in specification without the others', () => {
+  expect(inspect(specs.get('register'), { showHidden: true, depth: 3 })).not.toContain('zookeeper')
 })

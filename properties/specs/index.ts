@@ -84,12 +84,16 @@ export function isCustomSpec({ name, operations }: Spec): boolean {
 }
 
 // Symbol.for: a user's module may import a second copy of this package, as it does if the command line is installed globally.
-const specsOfCopy = Symbol.for('counterpoint.specs')
-for (const { operations } of specs.values()) Object.defineProperty(operations, specsOfCopy, { value: specs })
+const key: unique symbol = Symbol.for('counterpoint.builtInSpecs') as never
+const shared = globalThis as { [key]?: WeakMap<object, typeof specs> }
+shared[key] ??= new WeakMap()
+/** Maps the operations of each built-in specification, of any copy, to all the specifications of that copy. */
+const specsOfCopy = shared[key]
+for (const { operations } of specs.values()) specsOfCopy.set(operations, specs)
 
 /** Replaces the members of another copy's built-in specification by those of this copy, since the checkers recognize them by identity. */
 export function adoptSpec(spec: Spec): Spec {
-  const origin = (Reflect.get(spec.operations, specsOfCopy) as typeof specs | undefined)?.get(spec.name)
+  const origin = specsOfCopy.get(spec.operations)?.get(spec.name)
   const own = specs.get(spec.name)
   if (origin === undefined || own === undefined || origin === own) return spec
   const unchanged = (Object.keys(own) as (keyof Spec)[]).filter((member) => spec[member] === origin[member])
