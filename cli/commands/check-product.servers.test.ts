@@ -1,8 +1,9 @@
 /** Confirms on real servers the guarantees that `check PRODUCT` denies, by replaying the traces that it saves. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { delimiter, dirname, join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { addedProgram } from '../../servers/testing/added-servers.ts'
 import { targetNamed } from '../../traces/targets/targets.ts'
 import type { GuaranteeReport } from '../output/product-text.ts'
 import { runCli } from '../testing/io.ts'
@@ -49,6 +50,11 @@ const cases: readonly Case[] = [
     unconfirmed: ['toleratesTwoDown'],
   },
 ]
+
+// The PATH is extended before any hook runs, since it decides which cases are skipped.
+const mysqld = addedProgram('mysql', 'mysqld')
+if (mysqld !== null) vi.stubEnv('PATH', [process.env['PATH'], dirname(mysqld)].join(delimiter))
+afterAll(() => void vi.unstubAllEnvs())
 
 for (const { configuration, targets, unconfirmed = [] } of cases) {
   const missing = Object.values(targets)
