@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { check, type Trace } from '../../../checker/index.ts'
 import { shellQuote } from '../../../core/text/shell-quote.ts'
-import { raft } from '../../../models/index.ts'
+import { raft, raftLeadership } from '../../../models/index.ts'
 import { checkDriver } from '../check-driver.ts'
 import { replayOnDriver } from '../replay-driver.ts'
 import { electionDriver } from '../testing/election-command.ts'
@@ -204,6 +204,15 @@ it.each([
   const driver = electionDriver('accepts-transfer', ...switches)
   const result = await checkDriver('raft-leadership', { driver, constants: { servers: 2 }, strategy: 'bfs' })
   expect(result).toMatchObject({ verdict: 'holds', properties: { transferCompletes: { verdict } } })
+})
+
+it.each([
+  ['not-reproduced', 'ignores timeoutNow', []],
+  ['prevented', 'campaigns', ['obeys-timeout-now']],
+])('reports the replay of a failed transfer as %s if the target %s', async (verdict, _, switches) => {
+  const trace = check(raftLeadership, { bugs: ['transfer-through-pre-vote'] }).violations[0]?.trace as Trace
+  const driver = electionDriver('accepts-transfer', 'sends-timeout-now', ...switches)
+  expect(await replayOnDriver(trace, { driver, runs: 50 })).toMatchObject({ verdict })
 })
 
 it.each([
