@@ -39,8 +39,20 @@ const programs = ['cli/main', 'cli/loading/model-hooks', 'cli/loading/name-hooks
 /** The modules that every `counterpoint check` imports. */
 const startupRoots = ['cli/start.js', 'cli/commands/check.js']
 const page = 'reports/html/page'
-/** The libraries that are bundled with their dependencies instead of installed. We use a small part of zod, which takes 8 MB. */
-const inlined = ['zod', 'get-tsconfig', 'import-meta-resolve']
+/**
+ * The libraries that are bundled with their dependencies instead of installed. We use a small part of some, such as zod, which takes 8 MB,
+ * and Jest cannot load those that are only ES modules.
+ */
+const inlined = [
+  'zod',
+  'get-tsconfig',
+  'import-meta-resolve',
+  '@exodus/bytes/encoding-lite.js',
+  'http-parser-js',
+  'string-width',
+  'which',
+  'write-file-atomic',
+]
 /**
  * The module through which lodash is loaded. Node scans a CommonJS file for named exports if an ES module imports it. For lodash, that
  * takes longer than running it.
