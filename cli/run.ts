@@ -3,7 +3,7 @@
 import { Command, CommanderError } from 'commander'
 import { isUserError } from '../core/errors.ts'
 import { insertLauncher } from '../core/launcher.ts'
-import { redactText } from '../core/redact.ts'
+import { redact } from '../core/redact.ts'
 import { visible } from '../core/text/text.ts'
 import { commands } from './commands.ts'
 import { formatOverview } from './help.ts'
@@ -28,7 +28,7 @@ export async function run(argv: readonly string[], io: Io): Promise<number> {
       const isUnknown = error instanceof CommanderError && ['commander.unknownOption', 'commander.unknownCommand'].includes(error.code)
       const lines = isUnknown ? await (await import('./tlc-flags.ts')).explainTlcArguments(argv, io) : null
       if (lines === null) throw error
-      io.stderr.write(`error: ${redactText(lines.join('\n'), argv)}\n`)
+      io.stderr.write(`error: ${redact(lines.join('\n'), argv)}\n`)
       end(exitStatus.badInput)
     })
     return status
@@ -65,7 +65,7 @@ export async function createProgram(argv: readonly string[], io: Io, end: (statu
 
 /** Reports an error, and returns the exit status for it. */
 export function reportError(error: unknown, io: Io, argv: readonly string[] = []): number {
-  const lineOf = ({ message }: Error): string => oneLine(redactText(message, argv))
+  const lineOf = ({ message }: Error): string => oneLine(redact(message, argv))
   if (error instanceof CommanderError) {
     if (error.exitCode === 0) return exitStatus.holds
     // Without a command, commander has printed the help already.
@@ -73,7 +73,7 @@ export function reportError(error: unknown, io: Io, argv: readonly string[] = []
     return exitStatus.badInput
   }
   if (isUserError(error) && error.code === 'bad-driver') {
-    io.stderr.write(`error: ${redactText(error.message, argv).split('\n').map(visible).join('\n')}\n`)
+    io.stderr.write(`error: ${redact(error.message, argv).split('\n').map(visible).join('\n')}\n`)
     return exitStatus.badInput
   }
   if (isUserError(error)) {
@@ -83,7 +83,7 @@ export function reportError(error: unknown, io: Io, argv: readonly string[] = []
   const details = error instanceof Error ? (error.stack ?? error.message) : String(error)
   const isIncomplete = (error as Partial<NodeJS.ErrnoException> | null)?.code === 'ERR_MODULE_NOT_FOUND'
   const remedy = isIncomplete ? 'error: counterpoint cannot be loaded; reinstall it' : 'internal error in Counterpoint; please report it'
-  io.stderr.write(`${remedy}: ${redactText(details, argv)}\n`)
+  io.stderr.write(`${remedy}: ${redact(details, argv)}\n`)
   return exitStatus.internal
 }
 

@@ -1,5 +1,6 @@
-import { describe, expect, it } from 'vitest'
-import { hasUnescapedPassword, redactText, redactUrl } from './redact.ts'
+import { inspect } from 'node:util'
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import { hasUnescapedPassword, redact, redactUrl } from './redact.ts'
 
 const passwords = [
   's3cret',
@@ -56,23 +57,69 @@ describe('redactUrl', () => {
   })
 })
 
-describe('redactText', () => {
+describe('redact', () => {
   it('redacts every URL and keeps the punctuation around it', () => {
-    expect(redactText("'redis://a:s3cret@x', then (mysql://y/?pwd=s3cret).")).toBe("'redis://a@x', then (mysql://y/).")
+    expect(redact("'redis://a:s3cret@x', then (mysql://y/?pwd=s3cret).")).toBe("'redis://a@x', then (mysql://y/).")
   })
 
   it.each(passwords)('removes %s when the text quotes an argument, also as JSON', (password) => {
     const url = `redis://ada:${password}@db`
-    expect(redactText(`${url} or ${JSON.stringify(url)}`, [`--queue=${url}`])).toBe('redis://ada@db or "redis://ada@db"')
+    expect(redact(`${url} or ${JSON.stringify(url)}`, [`--queue=${url}`])).toBe('redis://ada@db or "redis://ada@db"')
   })
 
   it.each(['tokens=3', 'bypass=true', 'C:\\models\\@team\\lock.ts'])('keeps the argument %s, which is not an address', (argument) => {
-    expect(redactText(`invalid: ${argument}`, [argument])).toBe(`invalid: ${argument}`)
+    expect(redact(`invalid: ${argument}`, [argument])).toBe(`invalid: ${argument}`)
   })
 
   it('keeps the placeholders of usage messages', () => {
     const usage = 'use redis://USER:PASSWORD@HOST or redis://HOST:PORT'
-    expect(redactText(usage)).toBe(usage)
+    expect(redact(usage)).toBe(usage)
+  })
+
+  it.each([
+    'GET http://localhost:3000/users/ann@example.com?passenger=ann',
+    '{"url":"http://billing:3000","to":"ann@example.com"}',
+    "[ 'redis://db:6379' ] {redis://db:6379} \x1b[1mredis://db:6379\x1b[0m",
+  ])('keeps %j, which has no password', (text) => {
+    expect(redact(text)).toBe(text)
+  })
+
+  it.each([
+    ['PGPASSWORD=abc node driver.js', 'PGPASSWORD=<PGPASSWORD> node driver.js'],
+    ['node driver.js --db-password "a b" --tokens 3', 'node driver.js --db-password <DB_PASSWORD> --tokens 3'],
+    ['./driver --api-key=abc postgres://ada:abc@db/shop --to a@b', './driver --api-key=<API_KEY> postgres://ada@db/shop --to a@b'],
+    ['./driver --token "$TOKEN" --secret-file ./key', './driver --token "$TOKEN" --secret-file ./key'],
+  ])('turns the command line %s into %s', (command, redacted) => {
+    expect(redact(command, [command])).toBe(redacted)
+    expect(redact(redacted, [command, redacted])).toBe(redacted)
+  })
+
+  describe('with environment variables', () => {
+    afterEach(() => void vi.unstubAllEnvs())
+
+    it.each(['made-up-Zx9Q', 'a "b\' `c\\d/é+(~)\n1', '/K7MDENG/bPxRfiCYmadeUpKEYwJalrXUtnFEMI0', 'BILLING_KEY'])(
+      'shows the value %j by its name, however it is escaped',
+      (value) => {
+        vi.stubEnv('BILLING_KEY', value)
+        const forms = [value, JSON.stringify(value), inspect(value), encodeURIComponent(value), `${new URLSearchParams({ k: value })}`]
+        const redacted = redact(forms.join(' '))
+        expect(redacted).toBe(`<BILLING_KEY> "<BILLING_KEY>" '<BILLING_KEY>' <BILLING_KEY> k=<BILLING_KEY>`)
+        expect(redact(redacted)).toBe(redacted)
+      },
+    )
+
+    it.each([
+      ['PWD', 'made-up-Zx9Q'],
+      ['OLDPWD', 'made-up-Zx9Q'],
+      ['MAX_TOKENS', '10000000'],
+      ['DB_PASSWORD', 'Zx9-Qw7'],
+      ['DB_PASSWORD', 'postgres'],
+      ['TOKEN_FILE', '/run/secrets/token'],
+      ['APP_CREDENTIALS', 'config/app.json'],
+    ])('keeps the value of %s=%s', (name, value) => {
+      vi.stubEnv(name, value)
+      expect(redact(`in ${value}`)).toBe(`in ${value}`)
+    })
   })
 })
 

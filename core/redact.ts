@@ -1,11 +1,25 @@
 /**
- * Removes secrets from connection strings, and from text that quotes them. Logs and reports get shared, so every address that is printed
- * or stored passes through this file.
+ * Removes secrets from what people read. Logs and reports get shared, so messages, progress, printed commands and pages pass through
+ * `redact`. Data from which a replay or a worker computes must not.
  *
- * The input need not be a valid URL: the addresses that end up in error messages are often the malformed ones.
+ * An address need not be a valid URL: those that end up in error messages are often the malformed ones. The HTML pages also use this file,
+ * so it must not import anything from Node.
  */
 
-const secretName = /pass|pwd|secret|token|credential|^auth$|(?:api|access|private)[-_]?key/i
+const secretParameter = /pass(?:w|phrase|code|(?![a-z]))|pwd|secret|token|credential|^auth$|(?:api|access|private)[-_]?key/i
+
+/** Matches the names of environment variables and flags whose values are secret. `PWD`, `MAX_TOKENS` and `BYPASS_CACHE` are not. */
+const secretName =
+  /pass(?:w|phrase)|secret|credential|(?:api|access|private)[-_]?key|token(?![a-z])|[-_]pwd(?![a-z])|(?:^|[-_]|db|pg)pass(?![a-z])|[-_](?:key|auth)$/i
+
+/** Matches `NAME=value`, `--name=value` and `--name value` in a command line. The value may be quoted. */
+const setting = /(?<=^|[\s;&|('"])(?:(?:--?)?([a-z_][\w.-]*)=|--?([a-z][\w.-]*) +(?!-))(?=("[^"]*"|'[^']*'|(?:\\.|[^\s'";&|])+))/gi
+
+/** Matches a URL in running text, with any punctuation that follows it. Only its password may contain a double quote. */
+const urlInText = /(?<![a-z0-9+.-])[a-z][a-z0-9+.-]*:\/\/(?:[^\s"/:]*:(?!\d*")[^\s/]*@)?(?:<\w+>|[^\s"<>\p{Cc}])+/giu
+
+/** The environment of this process. A simulation replaces `process.env` while a node runs, and so do some tests. */
+const realEnvironment = readEnvironment()
 
 /** Matches the part of a URL before the `?` that starts its query: `[userinfo@]host[:port][/path]`. */
 const beforeQuery = /^(?:.*?@)??(?:\[[^\]]*\]|[^:/?@]*)(?::\d*)?(?:\/[^?@]*)?(?=\?[^=&@]*=)/s
@@ -14,7 +28,7 @@ const beforeQuery = /^(?:.*?@)??(?:\[[^\]]*\]|[^:/?@]*)(?::\d*)?(?:\/[^?@]*)?(?=
 const keywordPair = /(^|\s+)(\w+)\s*=\s*(?:'(?:\\.|[^'\\])*'?|(?:\\.|\S)*)/gs
 
 /**
- * Matches the keywords of a connection string whose values are secret. It is narrower than `secretName`, because an argument such as
+ * Matches the keywords of a connection string whose values are secret. It is narrower than `secretParameter`, because an argument such as
  * `--set tokens=3` looks like such a string too.
  */
 const secretKeyword = /^(?:(?:ssl)?password|pwd|oauth_client_secret)$/i
@@ -30,21 +44,116 @@ export function redactUrl(url: string): string {
 }
 
 /**
- * Returns text without the secrets of the URLs in it.
- * @param sources strings that the text may quote, such as command-line arguments. Their secrets are removed even if they contain spaces or
- * quotes, or if the address has no scheme.
+ * Returns text without secrets. URLs lose their passwords and secret parameters, and the value of a secret environment variable becomes
+ * `<NAME>`, also where it is escaped. Call it before clipping or wrapping the text, since a part of a secret is not recognized. It is
+ * idempotent.
+ * @param sources addresses and command lines that the text may quote, such as the value of `--driver`. An address loses its secrets even if
+ * they contain spaces or quotes, or if it has no scheme. A command line also loses the values of its secret assignments and flags.
  */
-export function redactText(text: string, sources: readonly string[] = []): string {
-  let redacted = text
-  for (const source of sources.map((argument) => argument.replace(/^--?[\w-]+=/, ''))) {
-    const safe = redactUrl(source)
-    if (safe.trim() === source.trim() || windowsPath.test(source)) continue
-    redacted = redacted.replaceAll(source, () => safe).replaceAll(escapeJson(source), () => escapeJson(safe))
+export function redact(text: string, sources: readonly string[] = []): string {
+  const replacements = new Map<string, string>()
+  const replace = (secret: string, shown: string): void => {
+    for (const form of escapes.map((write) => write(secret))) if (!replacements.has(form)) replacements.set(form, shown)
   }
-  return redacted.replace(/(?<![a-z0-9+.-])([a-z][a-z0-9+.-]*:\/\/\S+?)(?=['"`),.;:]*(?:\s|$))/gi, (url) =>
-    // Our own messages show the syntax with these placeholders.
-    /:(?:PASSWORD@|PORT\b)/.test(url) ? url : redactUrl(url),
+  for (const { name, value } of findSecretVariables()) replace(value, `<${name}>`)
+  for (const source of sources.map((argument) => argument.replace(/^--?[\w-]+=/, ''))) {
+    if (isAddress(source)) {
+      const safe = redactUrl(source)
+      if (safe.trim() !== source.trim()) replace(source, safe)
+      continue
+    }
+    for (const { name, prefix, written, value } of findSecretSettings(source)) {
+      const shown = replacements.get(value) ?? `<${name}>`
+      replace(prefix + written, prefix + shown)
+      if (isDistinctive(value)) replace(value, shown)
+    }
+  }
+  const replaced = replaceAll(text, replacements)
+  return replaced.includes('://') ? replaced.replace(urlInText, redactUrlInText) : replaced
+}
+
+/** A secret, and the name under which it is shown. */
+interface Secret {
+  readonly name: string
+  readonly value: string
+}
+
+/** Returns the environment variables that have a secret name and a distinctive value. */
+function findSecretVariables(): Secret[] {
+  return [...new Set([realEnvironment, readEnvironment()])].flatMap((environment) =>
+    Object.keys(environment)
+      .filter((name) => secretName.test(name))
+      .map((name) => ({ name, value: environment[name]?.trim() ?? '' }))
+      .filter(({ value }) => isDistinctive(value)),
   )
+}
+
+function readEnvironment(): Readonly<Record<string, string | undefined>> {
+  return (globalThis as { readonly process?: { readonly env: Record<string, string | undefined> } }).process?.env ?? {}
+}
+
+/** Returns whether a value can be replaced wherever it occurs: it has eight or more characters, and is no plain word and no path. */
+function isDistinctive(value: string): boolean {
+  return value.length >= 8 && !/^(?:[A-Z]?[a-z]{1,16}|[A-Z]{1,16})$/.test(value) && !isPath(value)
+}
+
+function isPath(value: string): boolean {
+  // A key in Base64 can begin with a slash.
+  if (/^(?=.*[A-Z])(?=.*[\d+])[A-Za-z\d+/]{32,}=*$/.test(value)) return false
+  return /^(?:~|\.\.?)?\/|^[\w./-]+\/[\w.-]+\.[a-z]{2,4}$/.test(value) || windowsPath.test(value)
+}
+
+/** Returns whether a source is a single address, as opposed to a command line. */
+function isAddress(source: string): boolean {
+  if (windowsPath.test(source)) return false
+  return /^\s*\S*$|^[^\s=]*:\/\/|^[^\s=:/\\]*:[^\s\\]/.test(source) || source.replace(keywordPair, '').trim() === ''
+}
+
+/** Returns the secret assignments and flags of a command line. `written` is the value with its quotes, and follows `prefix`. */
+function findSecretSettings(command: string): (Secret & { readonly prefix: string; readonly written: string })[] {
+  return [...command.matchAll(setting)].flatMap(([prefix, assigned, flag, written = '']) => {
+    const name = assigned ?? flag ?? ''
+    const value = written.replace(/^(["'])(.*)\1$/s, '$2')
+    // `$NAME` and `%NAME%` refer to a secret, and `<NAME>` has replaced one.
+    if (!secretName.test(name) || isPath(value) || /^(?:\$\{?\w+\}?|\$\(.*|%\w+%|<\w+>|)$/s.test(value)) return []
+    return [{ name: name.toUpperCase().replace(/\W/g, '_'), prefix, written, value }]
+  })
+}
+
+/** The forms in which text can contain a secret: as it is, in JSON (once or twice), as `util.inspect` quotes it, in a URL, and in a form. */
+const escapes: readonly ((text: string) => string)[] = [
+  (text) => text,
+  escapeJson,
+  (text) => escapeJson(escapeJson(text)),
+  (text) => escapeJson(text).replaceAll('\\"', '"'),
+  (text) => escapeJson(text).replaceAll('\\"', '"').replaceAll("'", "\\'"),
+  (text) =>
+    encodeForm(text)
+      .replaceAll('+', '%20')
+      .replace(/%(?:2[1789]|7E)/g, decodePercents),
+  encodeForm,
+]
+
+function encodeForm(text: string): string {
+  return new URLSearchParams([['', text]]).toString().slice(1)
+}
+
+/** Replaces the keys of `replacements` in one pass, longest first, and leaves the results of an earlier pass alone. */
+function replaceAll(text: string, replacements: ReadonlyMap<string, string>): string {
+  const found = [...replacements.keys()].filter((secret) => text.includes(secret))
+  if (found.length === 0) return text
+  const literals = [...found, ...replacements.values()].sort((a, b) => b.length - a.length)
+  const pattern = literals.flatMap((literal) => (literal === '' ? [] : [literal.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')])).join('|')
+  return text.replace(new RegExp(pattern, 'g'), (match) => replacements.get(match) ?? match)
+}
+
+function redactUrlInText(match: string): string {
+  const url = match.replace(/(?<!['`),.;:\]}\\])['`),.;:\]}\\]+$/, '')
+  // Our own messages show the syntax with these placeholders.
+  if (/:(?:PASSWORD@|PORT\b)/.test(url)) return match
+  // In a request such as `http://host:3000/users/ann@example.com`, the `@` belongs to the path.
+  const request = /^((?:http|ws)s?:\/\/[\w.-]+:\d+(?=[/?])[^?]*)(.*)$/is.exec(url)
+  return (request === null ? redactUrl(url) : request[1] + redactQuery(request[2] ?? '')) + match.slice(url.length)
 }
 
 /**
@@ -95,7 +204,7 @@ function redactQuery(query: string): string {
  */
 function isSecretParameter(parameter: string): boolean {
   const names = parameter.matchAll(/(?:^|[;?&\s])([^=;?&\s]+)\s*=|"([^"]+)"\s*:/g)
-  return [...names].some(([, name, field]) => field === 'key' || secretName.test(name ?? field ?? ''))
+  return [...names].some(([, name, field]) => field === 'key' || secretParameter.test(name ?? field ?? ''))
 }
 
 /**

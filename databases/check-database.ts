@@ -6,7 +6,7 @@ import { clock } from '../core/clock.ts'
 import { isUserError, thrownText, UserError } from '../core/errors.ts'
 import { badHistoryOption } from '../core/history-options.ts'
 import { type OptionRules, validateOptions } from '../core/options.ts'
-import { redactText, redactUrl } from '../core/redact.ts'
+import { redact, redactUrl } from '../core/redact.ts'
 import { worstVerdict } from '../histories/verdicts/verdict-document.ts'
 import type { OracleVerdict } from '../properties/decision.ts'
 import type { IsolationLevel, LevelName, Spec } from '../properties/index.ts'
@@ -96,7 +96,7 @@ export async function checkDatabase(target: string, options: DatabaseCheckOption
     throw new UserError('bad-option', "a private server has no replica; give the primary's URL")
 
   // The URL parsers name the option of `replay`.
-  const reword = (text: string): string => redactText(text.replaceAll('--target', 'the URL'), [target, replica ?? ''])
+  const reword = (text: string): string => redact(text.replaceAll('--target', 'the URL'), [target, replica ?? ''])
   const name = `counterpoint_${randomBytes(6).toString('hex')}`
   const cleanUps: (() => Promise<void>)[] = []
   const problems: string[] = []

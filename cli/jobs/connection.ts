@@ -3,7 +3,7 @@ import { isIP } from 'node:net'
 import type { Redis, RedisOptions } from 'ioredis'
 import { clock } from '../../core/clock.ts'
 import { thrownText, UserError } from '../../core/errors.ts'
-import { hasUnescapedPassword, redactText, redactUrl } from '../../core/redact.ts'
+import { hasUnescapedPassword, redact, redactUrl } from '../../core/redact.ts'
 import { visible } from '../../core/text/text.ts'
 import type { Io } from '../io.ts'
 import { queueTimeouts } from './timeouts.ts'
@@ -36,7 +36,7 @@ export async function openQueue(address: string, { env }: Pick<Io, 'env'>): Prom
     throw new UserError('bad-option', '--queue needs BullMQ, which is not installed; run: npm install bullmq ioredis')
   })
   const redis = new ioredis.Redis(url.href, { ...clientOptions, ...options })
-  const explain = (error: unknown): string => visible(redactText(explainError(error, redactUrl(url.href)), [address]))
+  const explain = (error: unknown): string => visible(redact(explainError(error, redactUrl(url.href)), [address]))
   const failure = new Promise<never>((_, reject) => {
     redis.on('error', (error) => {
       // After a failed SELECT, ioredis would carry on in database 0.

@@ -4,7 +4,7 @@ import { thrownText } from '../../core/errors.ts'
 import { badHistoryOption } from '../../core/history-options.ts'
 import { canonicalKey } from '../../core/json.ts'
 import { validateOptions } from '../../core/options.ts'
-import { redactText } from '../../core/redact.ts'
+import { redact } from '../../core/redact.ts'
 import type { Replay } from '../document/replay.ts'
 import type { Adapter } from './adapter.ts'
 import type { Scenario } from './scenario.ts'
@@ -91,7 +91,7 @@ export class ReusableTarget {
   }
 
   #redact(text: string): string {
-    return redactText(text, [this.#options.url ?? ''])
+    return redact(text, [this.#options.url ?? ''])
   }
 
   /**

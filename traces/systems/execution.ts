@@ -1,7 +1,7 @@
 /** One run of a schedule on a user's system: it makes the calls, waits for them, and records what they return. */
 
 import type { Json } from '../../core/json.ts'
-import { redactText } from '../../core/redact.ts'
+import { redact } from '../../core/redact.ts'
 import { settlesWithin } from '../../races/scheduler/cancellation.ts'
 import { describeStart } from '../../races/scheduler/starts.ts'
 import { type IoUsage, type PauseCounter, SteppedRun, type SteppedRunSettings } from '../../races/stepped-run.ts'
@@ -140,7 +140,7 @@ export class SystemExecution {
     return this.#run.log.slice(0, this.#logLength).flatMap(({ call: client, text, result, location }, index) => {
       const step = this.#log.findLastIndex(({ logLength }) => logLength <= index)
       if (step < 0 || text.startsWith('timer of ')) return []
-      return [{ step, client, text: redactText(result === undefined ? text : `${text} → ${result}`), ...(location && { location }) }]
+      return [{ step, client, text: redact(result === undefined ? text : `${text} → ${result}`), ...(location && { location }) }]
     })
   }
 

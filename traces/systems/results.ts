@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { inspect } from 'node:util'
 import { thrownText } from '../../core/errors.ts'
 import { locateFrameFolders } from '../../core/package-folders.ts'
-import { redactText } from '../../core/redact.ts'
+import { redact } from '../../core/redact.ts'
 import { isRefusalValue } from '../../core/refusal.ts'
 import { hasStatus } from '../../races/oracle/refusal.ts'
 import type { OperationResult } from '../../servers/operation-result.ts'
@@ -35,7 +35,7 @@ export function classifyError(error: unknown, spec: SystemSpec): OperationResult
   const definite =
     error instanceof RefusalError || (!isUnexpected && (spec.isRefusal === undefined ? !isDisconnected : Boolean(spec.isRefusal(error))))
   const className = name === 'Error' ? (error as Error).constructor.name : name
-  return { kind: 'error', code: String(code ?? className), message: redactText(String(message)), definite }
+  return { kind: 'error', code: String(code ?? className), message: redact(String(message)), definite }
 }
 
 /** Returns the error with which a run fails, with the location in the adapter. */
