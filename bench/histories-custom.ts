@@ -1,6 +1,6 @@
 /** Loads the module of specifications that `bench/histories-peer.ts --custom` measures. */
 import { pathToFileURL } from 'node:url'
-import type { History, SpecDefinition } from 'counterpoint/properties'
+import type { History, SpecDefinition } from 'counterpoint/histories'
 
 /** The exports of the module. */
 export interface CustomSystems {

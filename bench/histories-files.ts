@@ -3,8 +3,7 @@
  * experience it; the second is warm. Reading and checking are timed separately.
  */
 import { resourceUsage } from 'node:process'
-import { readHistoryFile } from 'counterpoint/histories'
-import { operationsOf, specs, verifyOperations } from 'counterpoint/properties'
+import { operationsOf, readHistoryFile, specs, verifyOperations } from 'counterpoint/histories'
 import { modelOf, type PublishedHistory, published, readingOf, withHistory } from '../histories/testing/published.ts'
 
 export interface FileFigures {

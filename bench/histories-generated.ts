@@ -1,7 +1,7 @@
 /** Child script: checks one generated history and prints the timings as JSON. Generating the events is not timed. */
 import { resourceUsage } from 'node:process'
-import type { Decision, HistoryEvent } from 'counterpoint/properties'
-import { LinearizabilityStream, operationsOf, verifyOperations } from 'counterpoint/properties'
+import type { Decision, HistoryEvent } from 'counterpoint/histories'
+import { LinearizabilityStream, operationsOf, verifyOperations } from 'counterpoint/histories'
 import { type HistorySize, type HistoryWorkload, historyEvents, historyWorkloads } from './history-workloads.ts'
 
 /** `auto` and `general` hold the history in memory, with and without the polynomial-time monitors. `streamed` checks it online. */

@@ -4,7 +4,7 @@ import { cpuUsage, resourceUsage } from 'node:process'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { assertLinearizable } from 'counterpoint/assert'
-import { defineSpec, type History, type Spec, type SpecDefinition, specs, type Value } from 'counterpoint/properties'
+import { defineSpec, type History, type Spec, type SpecDefinition, specs, type Value } from 'counterpoint/histories'
 import type { PeerFigures } from './histories-peer.ts'
 import type { SmallFamily } from './small-histories.ts'
 

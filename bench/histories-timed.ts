@@ -1,7 +1,6 @@
 /** Child script: checks one history with timeouts, and prints its `PeerFigures` as JSON. Reading the file is not timed. */
 import { cpuUsage, resourceUsage } from 'node:process'
-import { readHistoryFile } from 'counterpoint/histories'
-import { defineSpec, operationsOf, type Spec, specs, type Value, verifyOperations } from 'counterpoint/properties'
+import { defineSpec, operationsOf, readHistoryFile, type Spec, specs, type Value, verifyOperations } from 'counterpoint/histories'
 import { loadCustomDefinition } from './histories-custom.ts'
 import type { PeerFigures } from './histories-peer.ts'
 import type { HistoryFamily } from './timeout-histories.ts'

@@ -4,7 +4,7 @@
  */
 import { cpuUsage } from 'node:process'
 import { parseArgs } from 'node:util'
-import { type Operation, register, verifyOperations } from 'counterpoint/properties'
+import { type Operation, register, verifyOperations } from 'counterpoint/histories'
 import { seeded } from '../core/random.ts'
 import { type LevelName, sessionLevels } from '../properties/levels/names.ts'
 import { formatCount, printTable } from './table.ts'

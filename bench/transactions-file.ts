@@ -3,8 +3,7 @@
  * is cold, as a user would experience it; the others are warm. Reading and checking are timed separately.
  */
 import { resourceUsage } from 'node:process'
-import { readTransactionsFile } from 'counterpoint/histories'
-import { type IsolationLevel, verifyIsolation } from 'counterpoint/properties'
+import { type IsolationLevel, readTransactionsFile, verifyIsolation } from 'counterpoint/histories'
 import { Stopwatch, type Times } from './stopwatch.ts'
 
 export interface TransactionsFileFigures {

@@ -3,7 +3,7 @@
  * generating the transactions is not.
  */
 import { resourceUsage } from 'node:process'
-import { type IsolationLevel, TableBuilder, type Transaction, verifyIsolation } from 'counterpoint/properties'
+import { type IsolationLevel, TableBuilder, type Transaction, verifyIsolation } from 'counterpoint/histories'
 import { generateTransactions, type LargeOptions } from '../properties/isolation/testing/generate-large.ts'
 import { Stopwatch, type Times } from './stopwatch.ts'
 

@@ -3,8 +3,8 @@
  * any isolation level except `snapshot`, under which some transactions abort.
  */
 import { appendFileSync, statSync, writeFileSync } from 'node:fs'
+import type { HistoryEvent, Transaction, Value } from 'counterpoint/histories'
 import { writeHistory } from 'counterpoint/histories'
-import type { HistoryEvent, Transaction, Value } from 'counterpoint/properties'
 import { generateTransactions } from '../properties/isolation/testing/generate-large.ts'
 import type { StoreIsolation } from './transactions-generated.ts'
 

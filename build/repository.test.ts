@@ -93,13 +93,25 @@ const isInstalled = (name: string, file: string): boolean =>
   name in manifest.dependencies ||
   (name in manifest.optionalDependencies && /^(servers|traces\/(replay|targets)|cli\/jobs)\//.test(file)) ||
   // The build bundles these and the report page's dependencies.
-  ['zod', 'csv-parse', 'bson', 'get-tsconfig', 'import-meta-resolve', 'memfs'].includes(name) ||
+  [
+    'zod',
+    'csv-parse',
+    'bson',
+    'get-tsconfig',
+    'import-meta-resolve',
+    'memfs',
+    '@exodus/bytes',
+    'http-parser-js',
+    'string-width',
+    'which',
+    'write-file-atomic',
+  ].includes(name) ||
   (name in manifest.devDependencies && file.startsWith('reports/html/page/')) ||
   (name in (manifest.peerDependencies ?? {}) && /^(api|traces)$/.test(dirname(file)) && file.includes(`/${name}`))
 const files = listFiles('.')
 const sources = files.filter((file) => /\.tsx?$/.test(file))
 const entryPoints = sources.filter((file) => /^((models|tla)\/index|api\/[\w-]+)\.ts$/.test(file))
-/** The files that other folders may import from `checker/`. Deprecated aliases may refer to any. */
+/** The files that other folders may import from `checker/`. */
 const checkerContract = ['checker/index.ts', 'checker/internal.ts']
 
 describe('imports', () => {
@@ -317,7 +329,7 @@ function misplacedImports(file: string, source: string): string[] {
     if (!isAllowed) return `${layer}/ may import only ${['core', ...(allowed ?? [])].join(', ')}`
     if (isForTests(file)) return null
     if (layer === 'checker' && target === 'checker' && !followsCheckerLayers(file, path)) return 'it is in a later layer of checker/'
-    if (layer !== 'checker' && target === 'checker' && !checkerContract.includes(path) && !file.startsWith('api/deprecated/'))
+    if (layer !== 'checker' && target === 'checker' && !checkerContract.includes(path))
       return `import ${checkerContract.join(' or ')} instead`
     return isForTests(path) ? 'it is not part of the package' : null
   }

@@ -1,8 +1,7 @@
 /** Tests the published types in a strict project: correct code must compile, and misspelt names and wrong types must not. */
 import { bags, type CheckResult, cell, check, defineModel, ids, type Model } from 'counterpoint'
-import { type Recorder, recorder } from 'counterpoint/histories'
+import { type ConsistencyResult, defineSpec, type Recorder, recorder, verify } from 'counterpoint/histories'
 import { models, twoPhaseCommit } from 'counterpoint/models'
-import { type ConsistencyResult, defineSpec, verify } from 'counterpoint/properties'
 import { readTrace, showTrace } from 'counterpoint/traces'
 
 const model: Model = defineModel({

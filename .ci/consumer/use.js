@@ -1,9 +1,8 @@
 /** Uses the installed package from plain JavaScript, through its public entry points only. */
 import assert from 'node:assert/strict'
 import { cell, check, defineModel } from 'counterpoint'
-import { recorder } from 'counterpoint/histories'
+import { operations, recorder, register, verify } from 'counterpoint/histories'
 import { models, twoPhaseCommit } from 'counterpoint/models'
-import { operations, register, verify } from 'counterpoint/properties'
 import { readTrace, writeTrace } from 'counterpoint/traces'
 
 const clock = defineModel({

@@ -1,9 +1,8 @@
 /** Reads the package's entry points with TypeDoc. */
-import { existsSync, readFileSync } from 'node:fs'
-import { basename, dirname, join, resolve } from 'node:path'
+import { readFileSync } from 'node:fs'
+import { basename, join, resolve } from 'node:path'
 import { Application, type Context, Converter, type DeclarationReflection, OptionDefaults, type Reflection, ReflectionKind } from 'typedoc'
 import ts from 'typescript'
-import { adviceOf, isDeprecated, targetOf } from './declarations.ts'
 
 export const root = resolve(import.meta.dirname, '../../..')
 
@@ -13,20 +12,12 @@ export interface EntryPoint {
   /** What users import, such as `counterpoint/races`. */
   readonly specifier: string
   readonly module: DeclarationReflection
-  /** Its exports and the matchers that it adds, without deprecated aliases. An export of an earlier entry point is a reference. */
+  /** Its exports and the matchers that it adds. An export of an earlier entry point is a reference. */
   readonly exports: readonly DeclarationReflection[]
-  readonly aliases: readonly DeprecatedAlias[]
-}
-
-export interface DeprecatedAlias {
-  readonly name: string
-  /** The text of its `@deprecated` tag, or empty if it has none. */
-  readonly advice: string
 }
 
 /** A declaration with several entry points is documented under the first. Those that are not listed here come last. */
 const firstEntryPoints = ['checker', 'histories', 'properties', 'traces', 'assert']
-const aliasFolder = join(root, 'api/deprecated')
 
 export async function convertEntryPoints(): Promise<EntryPoint[]> {
   const sources = listSources()
@@ -50,19 +41,11 @@ export async function convertEntryPoints(): Promise<EntryPoint[]> {
   // TypeDoc omits the dots of a rest parameter when it prints a function type.
   for (const parameter of project.getReflectionsByKind(ReflectionKind.Parameter))
     if (parameter.flags.isRest) parameter.name = `...${parameter.name}`
-  for (const { signatures = [] } of project.getReflectionsByKind(ReflectionKind.FunctionOrMethod) as DeclarationReflection[]) {
-    const deprecatedOverloads = signatures.filter(({ comment }) => comment?.getTag('@deprecated'))
-    if (deprecatedOverloads.length < signatures.length) for (const overload of deprecatedOverloads) project.removeReflection(overload)
-  }
   return sources.map(({ name, specifier }) => {
     const module = project.getChildByName(name) as DeclarationReflection
     // The plugin collects the types that are referenced but not exported in a nested module.
-    const all = (module.children ?? []).filter((child) => !child.kindOf(ReflectionKind.Module))
-    const exports = all.filter((child) => !isDeprecated(targetOf(child)))
-    const aliases = all
-      .filter((child) => !exports.includes(child))
-      .map((child) => ({ name: child.name, advice: adviceOf(targetOf(child)) }))
-    return { name, specifier, module, exports, aliases: [...aliases, ...readAliases(join(aliasFolder, `${name}.ts`))] }
+    const exports = (module.children ?? []).filter((child) => !child.kindOf(ReflectionKind.Module))
+    return { name, specifier, module, exports }
   })
 }
 
@@ -79,13 +62,10 @@ function listSources(): { name: string; specifier: string; file: string }[] {
   return sources.sort((a, b) => rankOf(a.name) - rankOf(b.name))
 }
 
-/** Compiles the sources as if there were no deprecated aliases. TypeDoc would otherwise file a declaration under its old name. */
 function createProgram(files: readonly string[]): ts.Program {
   const { config } = ts.readConfigFile(join(root, 'tsconfig.json'), ts.sys.readFile)
   const { options } = ts.convertCompilerOptionsFromJson({ ...config.compilerOptions, typeRoots: ['node_modules/@types'] }, root)
-  const host = ts.createCompilerHost(options)
-  host.readFile = (file) => (resolve(dirname(file)) === aliasFolder ? 'export {}' : ts.sys.readFile(file))
-  return ts.createProgram(files, options, host)
+  return ts.createProgram(files, options)
 }
 
 /** Documents the members that an entry point adds to the interfaces of another package, as `counterpoint/vitest` does. */
@@ -100,13 +80,4 @@ function convertMatchers(context: Context, reflection: Reflection): void {
     const symbol = name && context.checker.getSymbolAtLocation(name)
     if (symbol) context.converter.convertSymbol(context.withScope(reflection), symbol)
   }
-}
-
-function readAliases(file: string): DeprecatedAlias[] {
-  if (!existsSync(file)) return []
-  return ts
-    .createSourceFile(file, readFileSync(file, 'utf8'), ts.ScriptTarget.Latest, true)
-    .statements.filter(ts.isExportDeclaration)
-    .flatMap(({ exportClause }) => (exportClause && ts.isNamedExports(exportClause) ? [...exportClause.elements] : []))
-    .map((alias) => ({ name: alias.name.text, advice: ts.getTextOfJSDocComment(ts.getJSDocDeprecatedTag(alias)?.comment) ?? '' }))
 }

@@ -1,6 +1,6 @@
 /** Queries on TypeDoc's model: the comment, the members and the referenced types of a declaration. */
 import {
-  Comment,
+  type Comment,
   DeclarationReflection,
   makeRecursiveVisitor,
   ReferenceReflection,
@@ -20,16 +20,7 @@ export function commentOf(declaration: DeclarationReflection): Comment | undefin
   return [declaration, ...declaration.getAllSignatures(), ...inner].find(({ comment }) => comment?.hasVisibleComponent())?.comment
 }
 
-export function isDeprecated(declaration: DeclarationReflection): boolean {
-  return commentOf(declaration)?.getTag('@deprecated') !== undefined
-}
-
-/** Returns the text of its `@deprecated` tag. */
-export function adviceOf(declaration: DeclarationReflection): string {
-  return Comment.combineDisplayParts(commentOf(declaration)?.getTag('@deprecated')?.content)
-}
-
-/** Returns the public members, deprecated ones included. Users only pass on a value of an `@opaque` type, so it has none. */
+/** Returns the public members. Users only pass on a value of an `@opaque` type, so it has none. */
 export function membersOf({ children = [], comment }: DeclarationReflection): DeclarationReflection[] {
   return comment?.hasModifier('@opaque') ? [] : children.filter(({ flags }) => !flags.isPrivate && !flags.isProtected)
 }
@@ -58,7 +49,7 @@ export function literalMembersOf(type: SomeType | undefined): DeclarationReflect
   }
 }
 
-/** Returns the declarations of this package that the types name, except deprecated ones. */
+/** Returns the declarations of this package that the types name. */
 export function listReferences(types: readonly (SomeType | undefined)[]): DeclarationReflection[] {
   const found = new Set<DeclarationReflection>()
   const visitor = makeRecursiveVisitor({
@@ -70,18 +61,17 @@ export function listReferences(types: readonly (SomeType | undefined)[]): Declar
     },
   })
   for (const type of types) type?.visit(visitor)
-  return [...found].filter((declaration) => !isDeprecated(declaration))
+  return [...found]
 }
 
-/** Returns the types that a declaration and its documented members use. */
+/** Returns the types that a declaration and its members use. */
 export function listTypes(declaration: DeclarationReflection): (SomeType | undefined)[] {
-  const members = ownMembersOf(declaration).filter((member) => !isDeprecated(member))
   return [
     declaration.type,
     ...(declaration.extendedTypes ?? []),
     ...(declaration.typeParameters ?? []).map(({ type }) => type),
     ...declaration.getAllSignatures().flatMap((signature) => [...parametersOf(signature).map(({ type }) => type), signature.type]),
-    ...members.flatMap(listTypes),
+    ...ownMembersOf(declaration).flatMap(listTypes),
   ]
 }
 

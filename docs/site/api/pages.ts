@@ -2,17 +2,7 @@
 import Slugger from 'github-slugger'
 import { type DeclarationReflection, ReflectionKind } from 'typedoc'
 import type { EntryPoint } from './convert.ts'
-import {
-  commentOf,
-  isDeprecated,
-  listReferences,
-  listTypes,
-  literalMembersOf,
-  membersOf,
-  ownMembersOf,
-  parametersOf,
-  targetOf,
-} from './declarations.ts'
+import { commentOf, listReferences, listTypes, literalMembersOf, membersOf, parametersOf, targetOf } from './declarations.ts'
 
 export interface Page {
   readonly entryPoint: EntryPoint
@@ -74,12 +64,9 @@ export function locateDeclarations(pages: readonly Page[]): Map<DeclarationRefle
 /** Users fill in the members of these types, so a member's name and type are not enough. */
 const optionsTypeName = /(Options|Definition|Spec|Faults|Limits|Shape)$/
 
-/** Returns a message for each comment that the entry point, an export, an alias or an option lacks. */
+/** Returns a message for each comment that the entry point, an export or an option lacks. */
 export function listUndocumented({ entryPoint, sections }: Page): string[] {
-  const missing = [
-    ...(entryPoint.module.comment?.getTag('@example') ? [] : ['the module comment, with @module and @example']),
-    ...entryPoint.aliases.filter(({ advice }) => advice === '').map(({ name }) => `the @deprecated tag of ${name}`),
-  ]
+  const missing = entryPoint.module.comment?.getTag('@example') ? [] : ['the module comment, with @module and @example']
   for (const [title, declarations] of sections)
     for (const declaration of declarations) {
       if (title !== 'Supporting types' && !commentOf(declaration)) missing.push(`the doc comment of ${declaration.name}`)
@@ -94,9 +81,4 @@ function listOptions(declaration: DeclarationReflection): DeclarationReflection[
   if (optionsTypeName.test(declaration.name)) return [...membersOf(declaration), ...literalMembersOf(declaration.type)]
   const parameters = declaration.getAllSignatures().flatMap(parametersOf)
   return parameters.filter(({ name }) => name === 'options').flatMap(({ type }) => literalMembersOf(type))
-}
-
-/** Returns the deprecated members of the page's types. */
-export function listDeprecatedMembers({ sections }: Page): DeclarationReflection[] {
-  return [...sections.values()].flat().flatMap(ownMembersOf).filter(isDeprecated)
 }
