@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { copyRelease, type InputFiles, overlayInputs, removeSharedInputs } from './inputs.ts'
-import { compareReleases, readReleases } from './surface.ts'
+import { compareReleases, readReleases } from './releases.ts'
 
 type Files = Record<string, string>
 

@@ -1,5 +1,5 @@
 /**
- * Records the public surface and the stored files of a release, which every later version must keep supporting. release.ts runs it
+ * Records the stored files of a release, which every later version must open, and replaces the surface in latest/. release.ts runs it
  * after the build, in a temporary clone. It needs Python, PostgreSQL, MariaDB and Redis.
  */
 import { spawnSync } from 'node:child_process'
@@ -16,16 +16,8 @@ import { models } from '../models/index.ts'
 import { ProgramServers } from '../races/programs/testing/servers.ts'
 import { removeSharedInputs } from './inputs.ts'
 import { failingPrograms, serverPrograms } from './programs.ts'
-import {
-  type CommandRun,
-  collectFieldTypes,
-  generateExportsModule,
-  listModelNames,
-  listOptions,
-  readReleases,
-  type Surface,
-  splitCommand,
-} from './surface.ts'
+import { readReleases, type StoredFiles, splitCommand } from './releases.ts'
+import { type CommandRun, collectFieldTypes, generateExportsModule, listModelNames, listOptions, type Surface } from './surface.ts'
 
 const [version] = process.argv.slice(2)
 if (version === undefined) throw new Error('usage: npm run release -- VERSION')
@@ -33,7 +25,9 @@ const root = join(import.meta.dirname, '..')
 const folder = join(import.meta.dirname, version)
 if (existsSync(folder)) throw new Error(`${version} is recorded already, and what is released does not change`)
 mkdirSync(join(folder, 'traces'), { recursive: true })
-mkdirSync(join(folder, 'exports'))
+const latest = join(import.meta.dirname, 'latest')
+rmSync(latest, { recursive: true })
+mkdirSync(join(latest, 'exports'), { recursive: true })
 
 for (const name of [
   'stale-read.edn',
@@ -68,7 +62,7 @@ for (const [entry, target] of Object.entries(entries)) {
   if (typeof target === 'string') continue
   const source = join(root, target.default.replace(/^\.\/dist\/(.*)\.js$/, '$1.ts'))
   const name = entry === '.' ? 'checker' : entry.slice(2)
-  writeFileSync(join(folder, 'exports', `${name}.ts`), generateExportsModule(source, `counterpoint${entry.slice(1)}`))
+  writeFileSync(join(latest, 'exports', `${name}.ts`), generateExportsModule(source, `counterpoint${entry.slice(1)}`))
 }
 
 const register = recorder()
@@ -269,11 +263,17 @@ const surface: Surface = {
   names: await listModelNames(runCli),
   runs,
   serverRuns,
-  checkpoints,
   races,
   replays,
 }
-writeFileSync(join(folder, 'surface.json'), `${JSON.stringify(surface, null, 1)}\n`)
+writeFileSync(join(latest, 'surface.json'), `${JSON.stringify(surface, null, 1)}\n`)
+const stored: StoredFiles = {
+  commands: runs
+    .filter(({ command, status }) => /^(replay|show|verify|validate|maelstrom --replay) /.test(command) && status !== 2)
+    .map(({ command, status }) => ({ command, status })),
+  checkpoints,
+}
+writeFileSync(join(folder, 'stored.json'), `${JSON.stringify(stored, null, 1)}\n`)
 // This comes last, because the commands above need all inputs.
 removeSharedInputs(folder, earlier.at(-1)?.inputs ?? new Map())
 

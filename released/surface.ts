@@ -1,23 +1,22 @@
-/** Captures the public surface as data: the exports of each entry point, the options, the exit statuses and the JSON fields. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+/** Captures what programs can use of the latest release: its exports, options, exit statuses, JSON fields and replay strings. */
+import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { parseAst } from 'vitest/node'
-import { type InputFiles, overlayInputs } from './inputs.ts'
+import { type Release, readReleases } from './releases.ts'
 
+/** The contents of `latest/surface.json`. */
 export interface Surface {
   /** The options of each command. */
   readonly options: Readonly<Record<string, readonly string[]>>
   readonly runs: readonly CommandRun[]
   /** The names that commands and traces can refer to, such as `raft constants servers`. */
   readonly names: readonly string[]
-  /** Directories written by `--disk`, each with the command that resumes it. Absent before 17b6742. */
-  readonly checkpoints?: readonly { readonly command: string; readonly directory: string }[]
-  /** The replay string of the race in each program of `races/programs`, by name. Absent before 319a15b. */
-  readonly races?: Readonly<Record<string, string>>
-  /** The replay string of each program in programs.ts, by name. Absent before 0.2.0. */
-  readonly replays?: Readonly<Record<string, string>>
-  /** Commands that start other processes: a private Redis server, or the workers of a campaign. Absent before 0.2.0. */
-  readonly serverRuns?: readonly CommandRun[]
+  /** The replay string of the race in each program of `races/programs`, by name. */
+  readonly races: Readonly<Record<string, string>>
+  /** The replay string of each program in programs.ts, by name. */
+  readonly replays: Readonly<Record<string, string>>
+  /** Commands that start other processes: a private Redis server, or the workers of a campaign. */
+  readonly serverRuns: readonly CommandRun[]
 }
 
 export interface CommandRun {
@@ -27,39 +26,10 @@ export interface CommandRun {
   readonly fields: Readonly<Record<string, string>>
 }
 
-export interface Release {
-  readonly version: string
-  /** Holds the recorded results, but only some of the inputs. Commands must run in a copy that `copyRelease` has made. */
-  readonly folder: string
-  readonly inputs: InputFiles
-  readonly surface: Surface
-}
-
-/** The releases from before there were version numbers, oldest first. They are named after their commits. */
-const unnumberedReleases: readonly string[] = ['4ef28b0', '17b6742', '319a15b']
-
-/** Returns the recorded releases, oldest first. */
-export function readReleases(): Release[] {
-  const versions = readdirSync(import.meta.dirname).filter((name) => existsSync(join(import.meta.dirname, name, 'surface.json')))
-  const releases: Release[] = []
-  for (const version of versions.sort(compareReleases)) {
-    const folder = join(import.meta.dirname, version)
-    const inputs = overlayInputs(folder, releases.at(-1)?.inputs ?? new Map())
-    releases.push({ version, folder, inputs, surface: JSON.parse(readFileSync(join(folder, 'surface.json'), 'utf8')) as Surface })
-  }
-  return releases
-}
-
-/** Orders the names of releases from the oldest to the newest. */
-export function compareReleases(a: string, b: string): number {
-  const rankOf = (name: string): number =>
-    unnumberedReleases.includes(name) ? unnumberedReleases.indexOf(name) : unnumberedReleases.length
-  return rankOf(a) - rankOf(b) || a.localeCompare(b, 'en', { numeric: true })
-}
-
-/** Splits a recorded command at its spaces, except those in single quotes. */
-export function splitCommand(command: string): string[] {
-  return [...command.matchAll(/'([^']*)'|\S+/g)].map(([word, quoted]) => quoted ?? word)
+/** Returns the latest release, and what programs can use of it. */
+export function readLatestRelease(): { readonly release: Release; readonly surface: Surface } {
+  const surface = JSON.parse(readFileSync(join(import.meta.dirname, 'latest/surface.json'), 'utf8')) as Surface
+  return { release: readReleases().at(-1) as Release, surface }
 }
 
 type Run = (argv: readonly string[]) => Promise<{ readonly stdout: string }>

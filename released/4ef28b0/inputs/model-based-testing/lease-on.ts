@@ -1,4 +1,4 @@
-import { implementation, type Target } from 'counterpoint/traces'
+import { implementation, type Target } from 'counterpoint/drivers'
 import type { LeaseLock } from './lease-lock.ts'
 import leaseModel, { type LeaseState } from './lease-model.ts'
 

@@ -1,4 +1,4 @@
-import type { Target } from 'counterpoint/traces'
+import type { Target } from 'counterpoint/drivers'
 import { HastyLeaseLock } from './lease-lock.ts'
 import { leaseOn } from './lease-on.ts'
 

@@ -1,7 +1,0 @@
-export {
-  type ClusterNodeContext,
-  type ClusterOptions,
-  type ClusterResult,
-  ClusterError,
-  checkCluster,
-} from 'counterpoint/cluster'

@@ -1,9 +1,0 @@
-export {
-  controlled,
-  type RaceCalls,
-  type RaceOptions,
-  type RaceResults,
-  type RaceSearchResult,
-  RaceError,
-  checkRaces,
-} from 'counterpoint/races'

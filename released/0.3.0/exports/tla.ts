@@ -1,4 +1,0 @@
-export {
-  type TlaOptions,
-  loadTla,
-} from 'counterpoint/tla'

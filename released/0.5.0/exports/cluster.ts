@@ -1,8 +1,0 @@
-export {
-  type ClusterNodeContext,
-  type ClusterOptions,
-  type ClusterProgramOptions,
-  type ClusterResult,
-  ClusterError,
-  checkCluster,
-} from 'counterpoint/cluster'
