@@ -39,7 +39,7 @@ export interface MachineOptions {
   readonly settings?: EngineSettings
   /** Enables `splitFields`. The caller must then read states through `record`, not slot by slot. */
   readonly splitsArrays?: boolean
-  /** Whether `splitsArrays` applies to records too. The checkpoints of versions up to 0.4.0 hold them whole. */
+  /** Whether `splitsArrays` applies to records too. A resumed search takes it from its checkpoint. */
   readonly splitsRecords?: boolean | undefined
   /** Whether the caller uses neither the model's symmetry nor its view, which would rule out `splitFields`. */
   readonly ignoresSymmetry?: boolean

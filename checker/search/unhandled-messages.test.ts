@@ -125,7 +125,7 @@ describe('there is no warning of an unaccepted message', () => {
     const journal = new MemoryJournal()
     check(model, { journal })
     const { checkpoint, states } = journal.saved as NonNullable<MemoryJournal['saved']>
-    const older = { saved: { checkpoint: { ...checkpoint, messages: undefined }, states }, save: () => {} }
-    expect(check(model, { journal: older }).warnings).toEqual([])
+    const withoutMessages = { saved: { checkpoint: { ...checkpoint, messages: undefined }, states }, save: () => {} }
+    expect(check(model, { journal: withoutMessages }).warnings).toEqual([])
   })
 })

@@ -11,7 +11,7 @@ export type WriteGuarantee = 'monotonicWrites' | 'writesFollowReads'
 /** A client's operations in order, each with the value that it wrote or read. */
 export type SessionAccesses = readonly { readonly f: string; readonly value: Value }[]
 
-export interface ReplicationSessions extends Omit<SessionsMonitor, 'queries' | 'questions'> {
+export interface ReplicationSessions extends Omit<SessionsMonitor, 'queries'> {
   readonly queries: SessionsMonitor['queries'] & { readonly accesses: (value: SessionsValue) => readonly SessionAccesses[] }
 }
 

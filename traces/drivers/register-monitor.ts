@@ -27,7 +27,7 @@ function complete(recorded: RecordedEvents, process: Process, type: HistoryEvent
  * A linearizability monitor that keeps the whole history, so it merges no states. Written values are unique, which makes each check
  * polynomial and always decisive.
  */
-const recordingMonitor: Omit<HistoryMonitor<RecordedEvents>, 'questions'> = {
+const recordingMonitor: HistoryMonitor<RecordedEvents> = {
   name: 'history of register',
   initial: [],
   events: {

@@ -3,7 +3,7 @@
  *
  * An idle step changes nothing, such as a read that is always enabled. A walk drops it, and ends if no other step is enabled. Detecting one
  * takes two hashes of the state, so only the actions that are often idle are watched. Once a walk has drawn as many steps as its length, it
- * no longer draws those that it knows to be idle. Doing so earlier would change the random numbers, and lose the bugs of stored seeds.
+ * no longer draws those that it knows to be idle. Until then, its random numbers do not depend on which actions are watched.
  */
 import { groupsOf, pushTo } from '../../../core/groups.ts'
 import { poll } from '../../../core/halt.ts'

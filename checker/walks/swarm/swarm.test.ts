@@ -272,7 +272,7 @@ describe('steps that change nothing', () => {
     expect(walk(defineReader('s.isStale = s.n === 25 && i === 2')).violations[0]?.trace.steps).toHaveLength(26)
   })
 
-  it('leave the other steps of a seed as they were in 0.4.0', () => {
+  it('leave the other steps of a seed unchanged', () => {
     const model = compileDefinition(`state: () => ({ digits: '' }), properties: (on) => ({ p: on.always((s) => s.digits.length < 12) }),
       actions: (on) => ({ add: on.action({ each: ids(9), then: (s, i) => { s.digits += i } }), read: on.action({ each: ids(9), then: () => {} }) })`)
     const steps = walk(model).violations[0]?.trace.steps
