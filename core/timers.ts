@@ -3,7 +3,20 @@
  * Timers that keep running under fake timers. Those replace the global timer functions and the exports of `node:timers`,
  * possibly before this module is loaded, so saving a reference to `setTimeout` is not enough.
  */
+import timers from 'node:timers'
 import { MessageChannel } from 'node:worker_threads'
+
+/** The timers as they were when this module was loaded, before any search replaced them. */
+export const realTimers: typeof timers = { ...timers }
+
+/**
+ * Whether `realTimers` are the runtime's own. They are not if a test installed fake timers before this module was loaded. The timers of Bun
+ * and Deno have no known source text, so there they only need to lack the marks of fake ones: a `clock` property, or other names.
+ */
+export const areTimersNative: boolean =
+  'bun' in process.versions || 'deno' in process.versions
+    ? (['setImmediate', 'setTimeout'] as const).every((name) => realTimers[name].name === name && !('clock' in realTimers[name]))
+    : String(realTimers.setImmediate).includes('new Immediate') && String(realTimers.setTimeout).includes('new Timeout')
 
 /** Resolves after the event loop has had a turn, like `setImmediate`. Pending microtasks run first. */
 export function yieldToEventLoop(): Promise<void> {
@@ -23,6 +36,11 @@ export function yieldToEventLoop(): Promise<void> {
  * @returns a function that cancels the timer
  */
 export function startRealTimer(delayMs: number, callback: () => void): () => void {
+  if (areTimersNative) {
+    // A longer delay would overflow, and the timer would fire at once.
+    const timer = realTimers.setTimeout(callback, Math.min(delayMs, 2 ** 31 - 1))
+    return () => realTimers.clearTimeout(timer)
+  }
   const word = new Int32Array(new SharedArrayBuffer(4))
   // A pending `waitAsync` does not keep the event loop alive; a referenced port does.
   const { port1: keepAlive } = new MessageChannel()
@@ -36,4 +54,23 @@ export function startRealTimer(delayMs: number, callback: () => void): () => voi
     isCancelled = true
     Atomics.notify(word, 0)
   }
+}
+
+/**
+ * Resolves to whether a promise is fulfilled or rejected within `timeoutMs`. It never rejects, and does not cancel the work.
+ * @param startTimer measures the time; by default, real time
+ */
+export function settlesWithin(
+  promise: PromiseLike<unknown>,
+  timeoutMs: number,
+  startTimer: typeof startRealTimer = startRealTimer,
+): Promise<boolean> {
+  return new Promise((resolve) => {
+    const cancel = startTimer(timeoutMs, () => resolve(false))
+    const finish = (): void => {
+      cancel()
+      resolve(true)
+    }
+    promise.then(finish, finish)
+  })
 }

@@ -1,7 +1,7 @@
 /** Runs a workload on concurrent connections. */
 import type { Json } from '../core/json.ts'
 import type { OperationError } from '../servers/operation-result.ts'
-import { withTimeout } from '../servers/timeout.ts'
+import { awaitResponse } from '../servers/timeout.ts'
 import type { DatabaseConnection, ScratchDatabase } from './database.ts'
 
 export const clientCount = 6
@@ -44,7 +44,7 @@ export class DatabaseClient {
    */
   async send(statement: string): Promise<Json> {
     this.#connection ??= await this.#connect()
-    const outcome = await withTimeout(this.#connection.run(statement), responseTimeoutMs)
+    const outcome = await awaitResponse(this.#connection.run(statement), responseTimeoutMs)
     if (outcome.kind === 'error') throw new StatementError(outcome)
     return outcome.kind === 'ok' ? outcome.value : null
   }

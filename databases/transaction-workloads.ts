@@ -2,11 +2,13 @@
  * The workloads of transactions. Each transaction writes its keys in ascending order, because a server may take a second to detect a
  * deadlock.
  */
+
 import type { Json } from '../core/json.ts'
 import { type Random, seeded } from '../core/random.ts'
+import { settlesWithin } from '../core/timers.ts'
 import type { RecordedTransaction } from '../histories/recording/transaction-recorder.ts'
 import type { SqlTables } from '../servers/sql/scratch-schema.ts'
-import { ResponseTimeoutError, targetTimeoutMs, withTimeout } from '../servers/timeout.ts'
+import { awaitResponse, ResponseTimeoutError, targetTimeoutMs } from '../servers/timeout.ts'
 import { clientCount, DatabaseClient, listValues, runClients, type WorkloadContext, withClient } from './clients.ts'
 import type { UpsertStatement } from './database.ts'
 import type { TransactionBody, TransactionEnding, TransactionLog } from './transaction-log.ts'
@@ -125,7 +127,7 @@ export async function runBookings(context: WorkloadContext, log: TransactionLog,
     const waitForRival = async (): Promise<boolean> => {
       arrive()
       // After a timeout, the booking goes ahead alone, which frees the connection for which the rival may be waiting.
-      await withTimeout(haveQueried, waitMs).catch(() => {})
+      await settlesWithin(haveQueried, waitMs)
       return true
     }
     // A transaction that fails before its query must not keep its rival waiting.
@@ -190,7 +192,7 @@ export async function runUpserts(
       await log.transact(longClient, async (recorded, send) => {
         shortTransactions = runShort(first).then(() => runShort(second))
         try {
-          await withTimeout(shortTransactions, waitMs)
+          await awaitResponse(shortTransactions, waitMs)
           mayBlockOthers = false
         } catch (error) {
           if (!(error instanceof ResponseTimeoutError)) throw error

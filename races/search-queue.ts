@@ -3,7 +3,7 @@
  * patched between searches, so that its requests are refused.
  */
 
-import { realTimers } from '../runtime/real-time.ts'
+import { realTimers } from '../core/timers.ts'
 import { RaceExecutor } from './executor.ts'
 import type { AnyRaceOptions } from './options.ts'
 import { runOutside } from './scheduler/context.ts'

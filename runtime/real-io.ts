@@ -8,13 +8,13 @@ import { webcrypto } from 'node:crypto'
 import dgram from 'node:dgram'
 import timers from 'node:timers'
 import timerPromises from 'node:timers/promises'
+import { realTimers } from '../core/timers.ts'
 import { type AddonListener, followAddonResource, noticePromise } from './addons.ts'
 import { listCallerFiles } from './caller-files.ts'
 import { gateCompression, isCompressing, watchCompression } from './compression.ts'
 import { type Computation, describeComputation, gateCallback, type ResultGate } from './computations.ts'
 import { probeHost } from './host.ts'
 import { type AnyFunction, divertMethods, type Patches, SharedPatches } from './patches.ts'
-import { realTimers } from './real-time.ts'
 import {
   classifyResource,
   cryptoCall,

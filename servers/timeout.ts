@@ -1,4 +1,5 @@
 /** Bounds on how long a server may take to respond. A suspended server, or a full connection pool, accepts connections but never answers. */
+import { settlesWithin } from '../core/timers.ts'
 
 /** The response timeout for a server given with --target. */
 export const targetTimeoutMs = 15_000
@@ -18,9 +19,7 @@ export class ResponseTimeoutError extends Error {
  * Waits for a request for at most `timeoutMs`. The request is not cancelled on a timeout; the caller must close the connection.
  * @throws ResponseTimeoutError
  */
-export function withTimeout<T>(request: Promise<T>, timeoutMs: number, hint?: string): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new ResponseTimeoutError(timeoutMs, hint)), timeoutMs)
-    request.then(resolve, reject).finally(() => clearTimeout(timer))
-  })
+export async function awaitResponse<T>(request: Promise<T>, timeoutMs: number, hint?: string): Promise<T> {
+  if (await settlesWithin(request, timeoutMs)) return request
+  throw new ResponseTimeoutError(timeoutMs, hint)
 }

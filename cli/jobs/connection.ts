@@ -1,10 +1,12 @@
 /** The connection to the Redis or Valkey server that holds the queue. It reconnects by itself, and commands wait until it has. */
+
 import { isIP } from 'node:net'
 import type { Redis, RedisOptions } from 'ioredis'
 import { clock } from '../../core/clock.ts'
 import { thrownText, UserError } from '../../core/errors.ts'
 import { hasUnescapedPassword, redact, redactUrl } from '../../core/redact.ts'
 import { visible } from '../../core/text/text.ts'
+import { settlesWithin } from '../../core/timers.ts'
 import type { Io } from '../io.ts'
 import { queueTimeouts } from './timeouts.ts'
 
@@ -46,9 +48,9 @@ export async function openQueue(address: string, { env }: Pick<Io, 'env'>): Prom
   })
   try {
     // A server that requires a password accepts the connection and rejects only the first command.
-    const ping = redis.connect().then(() => redis.ping())
-    if (!(await settlesWithin(queueTimeouts.connectMs, Promise.race([failure, ping]))))
-      throw new Error(`no reply in ${queueTimeouts.connectMs / 1000} s`)
+    const ping = Promise.race([failure, redis.connect().then(() => redis.ping())])
+    if (!(await settlesWithin(ping, queueTimeouts.connectMs))) throw new Error(`no reply in ${queueTimeouts.connectMs / 1000} s`)
+    await ping
   } catch (error) {
     redis.disconnect()
     throw new UserError('bad-option', `--queue: ${explain(error)}`)
@@ -128,22 +130,9 @@ function explainError(error: unknown, address: string): string {
   return `cannot reach a Redis server at ${address}: ${text}; start one, or correct the URL`
 }
 
-/** Whether `work` finished in time. Rejects if `work` rejects in time. */
-async function settlesWithin(ms: number, work: Promise<unknown>): Promise<boolean> {
-  let timer: NodeJS.Timeout | undefined
-  const timeout = new Promise<boolean>((resolve) => {
-    timer = setTimeout(resolve, ms, false)
-  })
-  try {
-    return await Promise.race([work.then(() => true), timeout])
-  } finally {
-    clearTimeout(timer)
-  }
-}
-
 /** Waits briefly for a cleanup, and ignores its failure. */
 export async function tryCleanup(cleanup: Promise<unknown>): Promise<void> {
-  await settlesWithin(queueTimeouts.cleanupMs, cleanup).catch(() => {})
+  await settlesWithin(cleanup, queueTimeouts.cleanupMs)
 }
 
 /** The server stayed unavailable. A command that already has results prints them before it reports this error. */

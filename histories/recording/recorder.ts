@@ -14,7 +14,7 @@ import { ProcessNames } from '../reading/process-names.ts'
 import { ClientProcesses } from './client-processes.ts'
 import { copyResult, plainCopy } from './plain-copy.ts'
 import { saveHistory } from './save-history.ts'
-import { resolveTimeout, startClock, TimeoutError, withTimeout } from './timeouts.ts'
+import { resolveTimeout, runOperation, startClock, TimeoutError } from './timeouts.ts'
 
 /** The failed call that is passed to the `errors` option. */
 export interface RecordedCall {
@@ -125,7 +125,7 @@ export function recorder(options: RecorderOptions = {}): Recorder {
         const caller = processes.take()
         const { process } = caller
         push(caller, 'invoke', call, call.input, callOptions.final)
-        const result = await withTimeout(run, timeoutMs, f).catch((error: unknown) => {
+        const result = await runOperation(run, timeoutMs, f).catch((error: unknown) => {
           const outcome: unknown = classifyError(error, call, options)
           complete(process, outcome === 'fail' ? 'fail' : 'info', call, call.input)
           if (outcome === 'fail' || outcome === 'info') throw error

@@ -2,7 +2,7 @@
 import { clock } from '../../core/clock.ts'
 import { HistoryError } from '../../core/history-error.ts'
 import { requireLimit } from '../../core/options.ts'
-import { startRealTimer } from '../../core/timers.ts'
+import { settlesWithin, startRealTimer } from '../../core/timers.ts'
 
 /** The error for a recorded operation that took too long, and whose outcome is therefore unknown. */
 export class TimeoutError extends Error {
@@ -23,17 +23,17 @@ export function resolveTimeout(context: string, options: { readonly timeMs?: num
  * Calls `run` with an optional timeout.
  * @throws TimeoutError after `timeoutMs` of real time, or of fake time if a test advances that first
  */
-export async function withTimeout<T>(run: () => T | PromiseLike<T>, timeoutMs: number | undefined, what: string): Promise<T> {
+export async function runOperation<T>(run: () => T | PromiseLike<T>, timeoutMs: number | undefined, what: string): Promise<T> {
   if (timeoutMs === undefined) return run()
-  let expire = (): void => {}
-  const timeout = new Promise<never>((_, reject) => {
-    expire = () => reject(new TimeoutError(`${what} timed out after ${timeoutMs} ms; its result is unknown`))
-  })
-  const timer = setTimeout(expire, timeoutMs)
-  const cancelRealTimer = startRealTimer(timeoutMs, expire)
-  try {
-    return await Promise.race([run(), timeout])
-  } finally {
+  const result = Promise.resolve(run())
+  if (await settlesWithin(result, timeoutMs, startRealAndFakeTimer)) return result
+  throw new TimeoutError(`${what} timed out after ${timeoutMs} ms; its result is unknown`)
+}
+
+function startRealAndFakeTimer(delayMs: number, callback: () => void): () => void {
+  const timer = setTimeout(callback, delayMs)
+  const cancelRealTimer = startRealTimer(delayMs, callback)
+  return () => {
     clearTimeout(timer)
     cancelRealTimer()
   }

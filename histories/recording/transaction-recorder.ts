@@ -18,7 +18,7 @@ import { ProcessNames } from '../reading/process-names.ts'
 import { ClientProcesses } from './client-processes.ts'
 import { plainCopy } from './plain-copy.ts'
 import { saveHistory } from './save-history.ts'
-import { resolveTimeout, startClock, TimeoutError, withTimeout } from './timeouts.ts'
+import { resolveTimeout, runOperation, startClock, TimeoutError } from './timeouts.ts'
 
 /** The options of `transactionRecorder`. */
 export interface TransactionRecorderOptions {
@@ -130,7 +130,7 @@ export function transactionRecorder(options: TransactionRecorderOptions = {}): T
     run: async (process, body) => {
       const transaction = begin(process)
       try {
-        const result = await withTimeout(() => body(transaction), timeoutMs, 'a transaction')
+        const result = await runOperation(() => body(transaction), timeoutMs, 'a transaction')
         if (transaction.isOpen) transaction.commit()
         return result
       } catch (error) {

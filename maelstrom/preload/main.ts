@@ -2,13 +2,15 @@
  * Puts a Node.js program on the virtual runtime, so that the same messages in the same order produce the same run. `npm run generate`
  * bundles this module as maelstrom/virtual-clock.cjs, which the program's process loads with `--require`.
  */
+
 import { Socket } from 'node:net'
 import { createInterface } from 'node:readline'
+import { realTimers } from '../../core/timers.ts'
 import { installClocks } from '../../runtime/clocks.ts'
 import { Patches } from '../../runtime/patches.ts'
 import { installRandomness } from '../../runtime/randomness.ts'
 import { type RealIoObserver, type RealRequest, watchRealIo } from '../../runtime/real-io.ts'
-import { elapsedMs, nextTurn, realTimers } from '../../runtime/real-time.ts'
+import { elapsedMs, nextTurn } from '../../runtime/real-time.ts'
 import { installTimers } from '../../runtime/timers.ts'
 import { createRandomSource, ProcessClock, ProcessTimer } from './process-clock.ts'
 import { type PreloadCommand, type PreloadReply, type PreloadSettings, replyPrefix, settingsVariable } from './protocol.ts'

@@ -1,7 +1,7 @@
 /** The virtual time, timers and randomness of a program that has a process to itself. Saved schedules depend on its order and rounding. */
+import { realTimers } from '../../core/timers.ts'
 import type { VirtualClock } from '../../runtime/clocks.ts'
 import type { RandomSource } from '../../runtime/randomness.ts'
-import { realTimers } from '../../runtime/real-time.ts'
 import { type TimerRequest, VirtualTimer } from '../../runtime/timers.ts'
 import type { PreloadSettings } from './protocol.ts'
 

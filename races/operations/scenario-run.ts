@@ -7,12 +7,13 @@
  *
  * A *moment* is a position in the order of a run's events. It is unrelated to virtual time.
  */
+
 import { sortBy } from '../../core/collections.ts'
 import { thrownText } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Json } from '../../core/json.ts'
 import { formatValue } from '../../core/text/format-value.ts'
-import { startTimer } from '../../runtime/real-time.ts'
+import { startRealTimer } from '../../core/timers.ts'
 import type { SourceLocator } from '../scheduler/call-sites.ts'
 import { currentCall, runInContext } from '../scheduler/context.ts'
 import { everything } from '../scheduler/footprint.ts'
@@ -497,7 +498,7 @@ export class ScenarioRun {
     const limitMs = Math.min(idleMs, (timer?.dueMs ?? Number.POSITIVE_INFINITY) - run.nowMs)
     const moment = this.#moment
     for (let waitedMs = 0; waitedMs < limitMs && this.#isCallWaiting() && run.phase === 'running'; waitedMs++) {
-      await new Promise<void>((resolve) => startTimer(1, resolve))
+      await new Promise<void>((resolve) => startRealTimer(1, resolve))
       this.work += 5
       if (this.#moment === moment && (await run.awaitSteps())[0] === timer) continue
       if (run.uncontrolled.size === 0) run.addUncontrolled('an unknown event that a call waited for')

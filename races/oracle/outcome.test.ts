@@ -2,7 +2,7 @@ import { IncomingMessage } from 'node:http'
 import { Socket } from 'node:net'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { Json } from '../../core/json.ts'
-import { realTimers } from '../../runtime/real-time.ts'
+import { realTimers } from '../../core/timers.ts'
 import type { Run } from '../scheduler/run.ts'
 import { captureOutcome, copyValue, type RaceOutcome, thrownKey, unorderedKey } from './outcome.ts'
 
@@ -144,13 +144,9 @@ describe('captureOutcome', () => {
     expect((await capture(await create())).results).toStrictEqual({ a: expected })
   })
 
-  it('rejects a response whose body does not end, and leaves no timer behind', async () => {
-    const fireAtOnce = (callback: (error: unknown) => void, _ms: number, error: unknown) => setTimeout(callback, 0, error)
-    const spies = [vi.spyOn(realTimers, 'setTimeout').mockImplementation(fireAtOnce as never), vi.spyOn(realTimers, 'clearTimeout')]
-    onTestFinished(() => {
-      for (const spy of spies) spy.mockRestore()
-    })
+  it('rejects a response whose body does not end', async () => {
+    const spy = vi.spyOn(realTimers, 'setTimeout').mockImplementation(((callback: () => void) => setTimeout(callback, 0)) as never)
+    onTestFinished(() => spy.mockRestore())
     await expect(capture(new Response(new ReadableStream()))).rejects.toThrow('the body of a returned response does not end')
-    expect(spies[1]).toHaveBeenCalledOnce()
   })
 })

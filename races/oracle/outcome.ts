@@ -1,10 +1,12 @@
 /** Copies the results and the stored data of a run to JSON, so that neither `teardown` nor the next `setup` can change them. */
+
 import { isUtf8 } from 'node:buffer'
 import { IncomingMessage } from 'node:http'
 import { text as readText } from 'node:stream/consumers'
 import { badOption, thrownText } from '../../core/errors.ts'
 import type { Json } from '../../core/json.ts'
-import { realDateNow, realTimers } from '../../runtime/real-time.ts'
+import { settlesWithin } from '../../core/timers.ts'
+import { realDateNow } from '../../runtime/real-time.ts'
 import type { Run } from '../scheduler/run.ts'
 import type { Fixtures } from './fixtures.ts'
 
@@ -203,14 +205,9 @@ class ValueCopier {
   #copyResponse(status: number, body: Promise<string> | undefined): Json {
     const copy: Record<string, Json> = { status }
     const read = async (text: Promise<string>): Promise<void> => {
-      const error = badOption('checkRaces: the body of a returned response does not end; return its status instead')
-      let timer: NodeJS.Timeout | undefined
-      const timeout = new Promise<never>((_, reject) => {
-        timer = realTimers.setTimeout(reject, bodyTimeoutMs, error)
-      })
-      copy['body'] = this.copy(
-        await Promise.race([text.catch(() => '<incomplete>'), timeout]).finally(() => realTimers.clearTimeout(timer)),
-      )
+      if (!(await settlesWithin(text, bodyTimeoutMs)))
+        throw badOption('checkRaces: the body of a returned response does not end; return its status instead')
+      copy['body'] = this.copy(await text.catch(() => '<incomplete>'))
     }
     if (body !== undefined) this.bodyReads.push(read(body))
     return copy

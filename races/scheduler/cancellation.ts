@@ -6,7 +6,7 @@
  * when the search has ended its statements and transactions.
  */
 
-import { startTimer } from '../../runtime/real-time.ts'
+import { settlesWithin, startRealTimer } from '../../core/timers.ts'
 import { runOutside } from './context.ts'
 
 const terminationSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
@@ -65,7 +65,7 @@ export class SearchCancellation {
         stopListening()
         process.kill(process.pid, name)
       }
-      this.#finalizers.push(startTimer(cleanupTimeoutMs, terminate), terminate)
+      this.#finalizers.push(startRealTimer(cleanupTimeoutMs, terminate), terminate)
     }
     process.on('exit', restore)
     for (const name of terminationSignals) process.prependListener(name, onSignal)
@@ -80,20 +80,8 @@ export class SearchCancellation {
   #abort(reason: unknown): void {
     runOutside(() => {
       // One unresponsive server must not block the clients of all others.
-      this.barrier ??= new Promise((resolve) => this.#finalizers.push(startTimer(3 * cleanupTimeoutMs, resolve), resolve))
+      this.barrier ??= new Promise((resolve) => this.#finalizers.push(startRealTimer(3 * cleanupTimeoutMs, resolve), resolve))
       this.#controller.abort(reason)
     })
   }
-}
-
-/** Resolves to whether a promise settles within some real time. */
-export function settlesWithin(promise: Promise<unknown>, ms: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const cancel = startTimer(ms, () => resolve(false))
-    const finish = (): void => {
-      cancel()
-      resolve(true)
-    }
-    promise.then(finish, finish)
-  })
 }

@@ -1,7 +1,8 @@
 /** Waits between the steps of a run until real I/O has had its effects, so that the same choices produce the same execution. */
 
+import { startRealTimer } from '../../core/timers.ts'
 import { probeHost } from '../../runtime/host.ts'
-import { elapsedMs, nextTurn, startTimer } from '../../runtime/real-time.ts'
+import { elapsedMs, nextTurn } from '../../runtime/real-time.ts'
 import { afterTick, noticeMicrotask } from './microtasks.ts'
 import type { RunIo, ServerOperation } from './run.ts'
 
@@ -115,7 +116,7 @@ export class IoBarrier implements RunIo {
   /** Waits in real time, or until `wake` is called. */
   sleep(ms: number = pollMs.max): Promise<'woken' | 'timeout'> {
     return new Promise((resolve) => {
-      const cancel = startTimer(ms, () => resolve('timeout'))
+      const cancel = startRealTimer(ms, () => resolve('timeout'))
       this.#wake = () => {
         cancel()
         resolve('woken')

@@ -1,10 +1,11 @@
 /** Turns the application's timers into steps of its run. Those of database clients and pools stay real; see adapters/client-timers.ts. */
+
 import { AsyncResource } from 'node:async_hooks'
 import { getOrMake } from '../../core/get-or-make.ts'
+import { realTimers, startRealTimer } from '../../core/timers.ts'
 import { listCallerFiles } from '../../runtime/caller-files.ts'
 import type { AnyFunction } from '../../runtime/patches.ts'
 import type { TimerResource } from '../../runtime/real-io.ts'
-import { realTimers, startTimer } from '../../runtime/real-time.ts'
 import { type TimerRequest, type TimerStarter, VirtualTimer } from '../../runtime/timers.ts'
 import { isInfrastructure, isRetryBackoff } from './call-sites.ts'
 import { rawContext, runInContext, runOutside } from './context.ts'
@@ -86,7 +87,7 @@ class RaceTimer extends VirtualTimer {
       if (!this.hasRef()) timer.unref()
       return () => realTimers.clearTimeout(timer)
     }
-    if (run.phase === 'setup') return runOutside(() => startTimer(delayMs, fire))
+    if (run.phase === 'setup') return runOutside(() => startRealTimer(delayMs, fire))
     if (run.phase !== 'running') return undefined
     this.#dueMs = run.nowMs + delayMs
     const step = run.addStep(this.#call, {

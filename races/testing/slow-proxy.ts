@@ -1,9 +1,10 @@
 /** Tests that a client's timeout does not fire in a race search merely because its server is slow. */
+
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { expect, onTestFinished } from 'vitest'
 import { checkRaces } from '../../api/races.ts'
-import { startTimer } from '../../runtime/real-time.ts'
+import { startRealTimer } from '../../core/timers.ts'
 
 /** The timeout to give a client. */
 export const shortTimeoutMs = 50
@@ -31,7 +32,7 @@ async function startSlowProxy(serverUrl: string): Promise<string> {
     const upstream = connect(port, '127.0.0.1')
     client.on('error', () => upstream.destroy())
     upstream.on('error', () => client.destroy())
-    startTimer(2 * shortTimeoutMs, () => client.pipe(upstream).pipe(client))
+    startRealTimer(2 * shortTimeoutMs, () => client.pipe(upstream).pipe(client))
   })
   await once(proxy.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => void proxy.close())

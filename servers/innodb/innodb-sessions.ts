@@ -5,7 +5,7 @@ import type { Connection } from 'mysql2/promise'
 import type { Json } from '../../core/json.ts'
 import type { OperationResult } from '../operation-result.ts'
 import { type SqlConnection, type SqlRows, type SqlServer, SqlSessions } from '../sql/sql-sessions.ts'
-import { withTimeout } from '../timeout.ts'
+import { awaitResponse } from '../timeout.ts'
 
 /**
  * The suffix of COMMIT and ROLLBACK that overrides the server's `completion_type`, which can make COMMIT start a new transaction or close
@@ -27,7 +27,7 @@ export async function innodbSessions(
 ): Promise<SqlSessions> {
   const monitor = await open()
   const waitCheck = detectsWaits ? chooseWaitCheck(monitor) : Promise.resolve(async () => false)
-  const isWaiting = await withTimeout(waitCheck, timeoutMs).catch(async (error: unknown) => {
+  const isWaiting = await awaitResponse(waitCheck, timeoutMs).catch(async (error: unknown) => {
     await closeConnection(monitor)
     throw error
   })
@@ -67,7 +67,7 @@ function connectionOf(connection: Connection): SqlConnection {
  * socket.
  */
 async function closeConnection(connection: Connection): Promise<void> {
-  await withTimeout(connection.end(), 50).catch(() => connection.destroy())
+  await awaitResponse(connection.end(), 50).catch(() => connection.destroy())
   ;(connection as unknown as { connection: { stream: Socket } }).connection.stream.destroy()
 }
 

@@ -3,7 +3,7 @@ import type { Client, QueryArrayResult } from 'pg'
 import type { Json } from '../../core/json.ts'
 import type { OperationResult } from '../operation-result.ts'
 import { type SqlConnection, type SqlRows, type SqlServer, SqlSessions } from '../sql/sql-sessions.ts'
-import { privateTimeoutMs, withTimeout } from '../timeout.ts'
+import { awaitResponse, privateTimeoutMs } from '../timeout.ts'
 
 interface SessionOptions {
   readonly timeoutMs?: number
@@ -106,7 +106,7 @@ class PostgresBackends implements SqlServer {
 
 /** Closes a connection, by force after one second. `end` waits for the server to close its side, which a suspended server never does. */
 async function closeClient(client: Client): Promise<void> {
-  await withTimeout(client.end(), 1000).catch(() => client.connection.stream.destroy())
+  await awaitResponse(client.end(), 1000).catch(() => client.connection.stream.destroy())
 }
 
 /** A row of `pg_stat_activity`. `by` lists the blocking process IDs. */

@@ -7,7 +7,7 @@ import { findServerProgram } from '../../io/programs.ts'
 import type { OperationResult } from '../operation-result.ts'
 import { requireClient, requireInstalled } from '../require-installed.ts'
 import type { PrivateServer, ServerSandbox } from '../server-sandbox.ts'
-import { privateTimeoutMs, ResponseTimeoutError, targetTimeoutMs, withTimeout } from '../timeout.ts'
+import { awaitResponse, privateTimeoutMs, ResponseTimeoutError, targetTimeoutMs } from '../timeout.ts'
 import { withVersion } from '../versions.ts'
 import { parseRedisUrl } from './redis-url.ts'
 
@@ -128,7 +128,7 @@ export class RedisConnection {
       else if (isExternal) await redis.ping().catch((error: Error) => (error.message.startsWith('NOPERM') ? null : Promise.reject(error)))
     }
     try {
-      await withTimeout(handshake(), isExternal ? targetTimeoutMs : privateTimeoutMs)
+      await awaitResponse(handshake(), isExternal ? targetTimeoutMs : privateTimeoutMs)
     } catch (error) {
       redis.disconnect()
       const where = isExternal ? redactUrl(address.url) : `${address.host}:${address.port}`
@@ -150,7 +150,7 @@ export class RedisConnection {
       return { kind: 'error', code: 'not connected', message: `${name} was not sent: connection lost`, definite: true }
     try {
       const reply = this.#redis.call(name, ...args)
-      return { kind: 'ok', value: ((await (this.#isExternal ? withTimeout(reply, targetTimeoutMs) : reply)) ?? null) as Json }
+      return { kind: 'ok', value: ((await (this.#isExternal ? awaitResponse(reply, targetTimeoutMs) : reply)) ?? null) as Json }
     } catch (error) {
       // Later commands would queue behind the unanswered one.
       if (error instanceof ResponseTimeoutError) this.close()

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { clock } from '../../core/clock.ts'
 import type { Json } from '../../core/json.ts'
 import type { CompletedOperation, OperationResult, StepResult } from '../operation-result.ts'
-import { ResponseTimeoutError, withTimeout } from '../timeout.ts'
+import { awaitResponse, ResponseTimeoutError } from '../timeout.ts'
 
 /** The rows of a query's result. Each row is a list of its columns. */
 export type SqlRows = readonly (readonly Json[])[]
@@ -92,7 +92,7 @@ export class SqlSessions {
   /** Waits until the server ends a blocked statement, for example by a lock timeout. */
   async expire(actor: string): Promise<StepResult> {
     const session = await this.#session(actor)
-    const outcome = session.open === null ? null : await this.#withTimeout(session.open.ended).catch(() => null)
+    const outcome = session.open === null ? null : await this.#awaitResponse(session.open.ended).catch(() => null)
     if (outcome === null) return { outcome: { kind: 'unknown' }, completed: [] }
     session.open = null
     return { outcome, completed: await this.#collectUnblocked(actor) }
@@ -114,7 +114,7 @@ export class SqlSessions {
 
   /** Runs a statement on the monitoring connection, in a separate read committed transaction, with a timeout. */
   query(statement: string): Promise<SqlRows> {
-    return this.#withTimeout(this.#server.query(statement))
+    return this.#awaitResponse(this.#server.query(statement))
   }
 
   /** Opens a connection that belongs to no actor. The caller must close it. */
@@ -125,7 +125,7 @@ export class SqlSessions {
   /** Ends the transaction of every session with `rollback`. A session that is blocked, or in which that fails, is closed. */
   async rollBackAll(rollback: string): Promise<void> {
     for (const [actor, { connection, open }] of this.#sessions) {
-      if (open === null && (await this.#withTimeout(connection.run(rollback))).kind === 'ok') continue
+      if (open === null && (await this.#awaitResponse(connection.run(rollback))).kind === 'ok') continue
       await connection.close()
       this.#sessions.delete(actor)
     }
@@ -166,7 +166,7 @@ export class SqlSessions {
         return ended
       }
       if (clock.wall() > deadline) throw new ResponseTimeoutError(this.#timeoutMs, poolHint)
-      const on = session.id === null ? null : await this.#withTimeout(this.#server.waitsFor(session.id, this.#actors))
+      const on = session.id === null ? null : await this.#awaitResponse(this.#server.waitsFor(session.id, this.#actors))
       if (on !== null && session.open?.outcome === null) return { kind: 'blocked', on }
     }
   }
@@ -181,7 +181,7 @@ export class SqlSessions {
     return session
   }
 
-  #withTimeout<T>(request: Promise<T>): Promise<T> {
-    return withTimeout(request, this.#timeoutMs, poolHint)
+  #awaitResponse<T>(request: Promise<T>): Promise<T> {
+    return awaitResponse(request, this.#timeoutMs, poolHint)
   }
 }

@@ -2,9 +2,9 @@ import { stat } from 'node:fs/promises'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import type { Json } from '../../core/json.ts'
+import { startRealTimer } from '../../core/timers.ts'
 import { AdapterSet } from '../../races/adapters/adapter-set.ts'
 import { runExclusively } from '../../races/search-queue.ts'
-import { startTimer } from '../../runtime/real-time.ts'
 import type { SystemSpec } from './contract.ts'
 import { SystemExecution, type SystemProfile } from './execution.ts'
 import { parseValue, RefusalError, requireAccepted } from './results.ts'
@@ -347,7 +347,7 @@ describe('time in an execution', () => {
     execute({}, async (execution) => {
       submit(execution, 'A', async () => {
         for (const stream of [process.stdout, process.stderr]) stream.write('')
-        await new Promise<void>((resolve) => startTimer(5, resolve))
+        await new Promise<void>((resolve) => startRealTimer(5, resolve))
         return setImmediate(null)
       })
       await execution.waitBriefly(() => execution.isIdle())

@@ -2,7 +2,7 @@
 
 import type { Json } from '../../core/json.ts'
 import { redact } from '../../core/redact.ts'
-import { settlesWithin } from '../../races/scheduler/cancellation.ts'
+import { settlesWithin } from '../../core/timers.ts'
 import { describeStart } from '../../races/scheduler/starts.ts'
 import { type IoUsage, type PauseCounter, SteppedRun, type SteppedRunSettings } from '../../races/stepped-run.ts'
 import type { CompletedOperation, OperationResult } from '../../servers/operation-result.ts'

@@ -1,6 +1,8 @@
 /** Turns the commands of MongoDB's wire protocol into operations of a run. */
+
 import { thrownText } from '../../../core/errors.ts'
-import { cleanupTimeoutMs, type SearchCancellation, settlesWithin } from '../../scheduler/cancellation.ts'
+import { settlesWithin } from '../../../core/timers.ts'
+import { cleanupTimeoutMs, type SearchCancellation } from '../../scheduler/cancellation.ts'
 import { runOutside } from '../../scheduler/context.ts'
 import { InjectedFault } from '../../scheduler/faults.ts'
 import { countRefusal, createEndedError } from '../../scheduler/fence.ts'

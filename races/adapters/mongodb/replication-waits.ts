@@ -3,9 +3,9 @@
  * that needs a majority. Such a command asks for a position in the oplog that its server has not reached. A command that is merely slow
  * does not count.
  */
+
 import type { Timestamp } from 'bson'
-import { startTimer } from '../../../runtime/real-time.ts'
-import { settlesWithin } from '../../scheduler/cancellation.ts'
+import { settlesWithin, startRealTimer } from '../../../core/timers.ts'
 import type { ServerOperation } from '../../scheduler/run.ts'
 import type { Wire } from '../wire/protocol.ts'
 import type { MongoCommand } from './commands.ts'
@@ -38,9 +38,9 @@ export class ReplicationWaits {
       if (hello === null || awaitsReplication(command, hello)) {
         this.#waiting.set(operation, wire)
         run.addUnknownIo('the replication between servers')
-      } else cancel = startTimer(pollMs, () => void poll())
+      } else cancel = startRealTimer(pollMs, () => void poll())
     }
-    let cancel = startTimer(pollMs, () => void poll())
+    let cancel = startRealTimer(pollMs, () => void poll())
     return reply.finally(() => {
       isAnswered = true
       cancel()

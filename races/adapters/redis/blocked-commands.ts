@@ -3,7 +3,8 @@
  * at a moment that no run controls, and only another connection could end it.
  */
 
-import { elapsedMs, startTimer } from '../../../runtime/real-time.ts'
+import { startRealTimer } from '../../../core/timers.ts'
+import { elapsedMs } from '../../../runtime/real-time.ts'
 import { runOutside } from '../../scheduler/context.ts'
 import type { LockMonitor, ServerOperation } from '../../scheduler/run.ts'
 import { findTimeout, keyBytes, type RedisRequest } from './commands.ts'
@@ -50,7 +51,7 @@ export class BlockedCommands implements LockMonitor {
       if (!this.#isScheduling()) await this.#enqueue(() => this.#attempt(command, elapsedMs() > deadline))
       if (this.#commands.has(command)) this.#commands.set(command, pollLater())
     }
-    const pollLater = (): (() => void) => startTimer(pollMs, () => void poll())
+    const pollLater = (): (() => void) => startRealTimer(pollMs, () => void poll())
     return this.#enqueue(() => {
       this.#commands.set(command, command.operation === undefined ? pollLater() : () => {})
       return this.#attempt(command)

@@ -1,6 +1,8 @@
 /** The adapter for any client of Redis's wire protocol, such as node-redis. */
+
 import { getOrMake } from '../../../core/get-or-make.ts'
-import { cleanupTimeoutMs, settlesWithin } from '../../scheduler/cancellation.ts'
+import { settlesWithin } from '../../../core/timers.ts'
+import { cleanupTimeoutMs } from '../../scheduler/cancellation.ts'
 import { countRefusal, createEndedError } from '../../scheduler/fence.ts'
 import type { AdapterEnvironment } from '../adapter.ts'
 import type { Wire, WireHandler, WireProtocol, WireRequest } from '../wire/protocol.ts'

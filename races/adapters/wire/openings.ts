@@ -2,8 +2,9 @@
  * Watches sockets from `connect` until their protocol is known. A run waits for them meanwhile, since they may belong to a database. Those
  * that do not are then reported as uncontrolled.
  */
+
 import type { Socket } from 'node:net'
-import { startTimer } from '../../../runtime/real-time.ts'
+import { startRealTimer } from '../../../core/timers.ts'
 import { type CallContext, runInContext, runOutside } from '../../scheduler/context.ts'
 
 /** The real time for which a run waits for the first write to a socket. */
@@ -60,7 +61,7 @@ export class Openings {
 
   #watch(socket: Socket, timeoutMs: number, report: () => void): void {
     const giveUp = (): void => finish(false)
-    const stopTimer = runOutside(() => startTimer(timeoutMs, giveUp))
+    const stopTimer = runOutside(() => startRealTimer(timeoutMs, giveUp))
     const finish = (isRecognized: boolean): void => {
       stopTimer()
       socket.off('close', giveUp)

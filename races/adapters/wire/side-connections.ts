@@ -2,8 +2,10 @@
  * Provides the connections for the adapter's own queries. A protocol does not reveal the application's password, so if the server wants
  * one, the queries run on whichever of the application's connections is idle.
  */
+
 import { sortBy } from '../../../core/collections.ts'
-import { elapsedMs, startTimer } from '../../../runtime/real-time.ts'
+import { startRealTimer } from '../../../core/timers.ts'
+import { elapsedMs } from '../../../runtime/real-time.ts'
 import { cleanupTimeoutMs } from '../../scheduler/cancellation.ts'
 import type { Run } from '../../scheduler/run.ts'
 import type { SideConnection, SqlClient } from '../sql/database.ts'
@@ -93,7 +95,7 @@ export class SideConnections {
           )
         return rows
       }
-      await new Promise<void>((resolve) => startTimer(1, resolve))
+      await new Promise<void>((resolve) => startRealTimer(1, resolve))
     }
     throw new Error(`no connection to ${databaseKey} is idle; ${this.#refusing.get(databaseKey)} to let it open one`)
   }

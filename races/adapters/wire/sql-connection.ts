@@ -1,7 +1,9 @@
 /** What the connections of the SQL protocols have in common. They send one request at a time, so that the adapter's own fit in between. */
+
 import { basename } from 'node:path'
 import { badOption } from '../../../core/errors.ts'
-import { type SearchCancellation, settlesWithin } from '../../scheduler/cancellation.ts'
+import { settlesWithin } from '../../../core/timers.ts'
+import type { SearchCancellation } from '../../scheduler/cancellation.ts'
 import type { Run, RunCall } from '../../scheduler/run.ts'
 import type { SideConnection, SqlClient } from '../sql/database.ts'
 import { findSqlScheduler, type ScheduledSql, type SqlScheduler } from '../sql/sql-scheduler.ts'
