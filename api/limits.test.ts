@@ -43,21 +43,17 @@ describe('timeMs and memoryBytes', () => {
   })
 })
 
-describe('a limit and its alias', () => {
-  it('may have the same value', () => {
-    const options = { timeMs: 600_100, memoryBytes: 2 ** 30, limits: { seconds: 600.1, megabytes: 1024 } }
-    expect(verify(crowded.slice(0, 18), queue, options).verdict).toBe('holds')
-  })
+it.each<readonly [string, () => unknown]>([
+  ['verify', () => verify([], register, { limits: { seconds: 1 } } as object)],
+  ['verifyIsolation', () => verifyIsolation(tableOf([]), { limits: { megabytes: 1 } } as object)],
+  ['LinearizabilityStream', () => new LinearizabilityStream(register, { limits: { seconds: 1 } } as object)],
+  ['checkRaces', () => checkRaces({ setup: () => null, calls: { a: () => null }, ...{ seconds: 1 } })],
+  ['checkRaces with operations', () => checkRaces({ setup: () => null, operations: { a: () => null }, ...{ seconds: 1 } })],
+  ['runMaelstrom', () => runMaelstrom({ bin: process.execPath, workload: 'echo', ...{ timeLimitMs: 2 } })],
+])('%s rejects a limit under another name, and names timeMs', async (_, call) => {
+  await expect(async () => call()).rejects.toThrow('timeMs')
+})
 
-  it.each<readonly [string, () => unknown]>([
-    ['verify', () => verify([], register, { timeMs: 1, limits: { seconds: 1 } })],
-    ['verifyIsolation', () => verifyIsolation(tableOf([]), { memoryBytes: 1, limits: { megabytes: 1 } })],
-    ['LinearizabilityStream', () => new LinearizabilityStream(register, { timeMs: 1, limits: { seconds: 1 } })],
-    ['checkRaces', () => checkRaces({ setup: () => null, calls: { a: () => null }, timeMs: 1, seconds: 1 })],
-    ['recorder', () => recorder({ timeMs: 1, timeoutMs: 2 })],
-    ['transactionRecorder', () => transactionRecorder({ timeMs: 1, timeoutMs: 2 })],
-    ['runMaelstrom', () => runMaelstrom({ bin: process.execPath, workload: 'echo', timeMs: 1, timeLimitMs: 2 })],
-  ])('are rejected by %s if they differ', async (_, call) => {
-    await expect(async () => call()).rejects.toThrow('set the same limit to different values')
-  })
+it.each([recorder, transactionRecorder])('a recorder rejects timeMs and timeoutMs if they differ', (create) => {
+  expect(() => create({ timeMs: 1, timeoutMs: 2 })).toThrow('set the same limit to different values')
 })

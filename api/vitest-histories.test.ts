@@ -86,9 +86,7 @@ describe('the history matchers', () => {
       'matcher: unknown option "initail"; did you mean "initial"?',
     )
     expect(failure(() => expect(events).toSatisfy('k-atomic', register, options({ K: 2 })))).toContain('did you mean "k"?')
-    expect(failure(() => expect(events).toBeLinearizable(register, options({ limits: { second: 1 } })))).toContain(
-      'did you mean "seconds"?',
-    )
+    expect(failure(() => expect(events).toBeLinearizable(register, options({ timeMS: 1 })))).toContain('did you mean "timeMs"?')
     expect(failure(() => expect(events).toBeLinearizable(register, options({ reading: { fail: 'observe' } })))).toBe(
       'matcher: reading: fail cannot be "observe"; did you mean "observed"?',
     )
@@ -165,10 +163,10 @@ describe('the history matchers', () => {
 
   it('fail with and without .not on an unknown verdict, and name the limit', () => {
     const hard = crowdedQueue(9)
-    const limits = { seconds: 0 }
+    const limits = { timeMs: Number.MIN_VALUE }
     for (const assert of [
-      () => expect(hard).toBeLinearizable(queue, { limits, algorithm: 'general' }),
-      () => expect(hard).not.toBeLinearizable(queue, { limits, algorithm: 'general' }),
+      () => expect(hard).toBeLinearizable(queue, { ...limits, algorithm: 'general' }),
+      () => expect(hard).not.toBeLinearizable(queue, { ...limits, algorithm: 'general' }),
     ])
       expect(failure(assert)).toMatch(/stopped by the time limit[\s\S]*hint: raise timeMs/)
   })

@@ -35,7 +35,7 @@ function measureFile(entry: PublishedHistory, path: string): FileFigures {
   if (spec === undefined) throw new Error(`unknown model ${model}`)
   const reading = { ...defaultReading, ...readingOf(entry) }
   const { verdict } = verifyOperations(operationsOf(history, spec, reading), spec, {
-    limits: { seconds: 10 },
+    timeMs: 10_000,
     evidence: evidence === 'any' ? 'any' : 'small',
     ...(reading.initial === undefined ? {} : { initial: reading.initial }),
   })

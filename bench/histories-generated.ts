@@ -14,7 +14,7 @@ export interface GeneratedFigures {
   readonly peakBytes: number
 }
 
-const limits = { seconds: 10 }
+const limits = { timeMs: 10_000 }
 const [name = '', operations = '1000', processes = '5', mode = 'auto'] = process.argv.slice(2)
 const workload = historyWorkloads[name]
 if (workload === undefined) throw new Error(`unknown workload ${name}`)
@@ -29,12 +29,12 @@ type Timed = Omit<GeneratedFigures, 'peakBytes'>
 function measureInMemory(object: HistoryWorkload, historySize: HistorySize, algorithm: 'auto' | 'general'): Timed {
   const history = [...historyEvents(object, historySize)]
   const started = performance.now()
-  const result = verifyOperations(operationsOf(history, object.spec), object.spec, { algorithm, limits })
+  const result = verifyOperations(operationsOf(history, object.spec), object.spec, { algorithm, ...limits })
   return { verdict: result.verdict, algorithm: result.algorithm, seconds: (performance.now() - started) / 1000 }
 }
 
 function measureStreamed(object: HistoryWorkload, historySize: HistorySize): Timed {
-  const stream = new LinearizabilityStream(object.spec, { limits })
+  const stream = new LinearizabilityStream(object.spec, limits)
   let milliseconds = 0
   let batch: HistoryEvent[] = []
   const flush = (): void => {

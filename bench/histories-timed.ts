@@ -22,7 +22,7 @@ const { history, reading } = readHistoryFile(file)
 const before = cpuUsage()
 const { verdict } = verifyOperations(operationsOf(history, spec, { ...reading, nil: 'value' }), spec, {
   ...start,
-  limits: { seconds: Number(limit) },
+  timeMs: 1000 * Number(limit),
 })
 const { user, system } = cpuUsage(before)
 if (verdict === 'inapplicable') throw new Error(`linearizability does not apply to ${name}`)

@@ -24,7 +24,7 @@ const all = Array.from({ length: Number(passes) }, () => {
   const reading = new Stopwatch()
   const checking = new Stopwatch()
   const { table } = reading.time(() => readTransactionsFile(path))
-  const options = { levels: [level as IsolationLevel], anomalies: anomalies === 'true', limits: { seconds: 60 } }
+  const options = { levels: [level as IsolationLevel], anomalies: anomalies === 'true', timeMs: 60_000 }
   const result = checking.time(() => verifyIsolation(table, options))
   peakBytes ||= resourceUsage().maxRSS * 1024
   const { verdict = 'none', algorithm = 'none' } = result.levels[0] ?? {}

@@ -22,7 +22,7 @@ export interface GeneratedTransactionsFigures {
   readonly peakBytes: number
 }
 
-const limits = { seconds: 60 }
+const limits = { timeMs: 60_000 }
 const [kind = 'list', isolation = 'serializable', level = 'serializable', count = '1000'] = process.argv.slice(2)
 const options: LargeOptions = { kind: kind as LargeOptions['kind'], isolation: isolation as StoreIsolation, count: Number(count) }
 const builder = new TableBuilder()
@@ -36,7 +36,7 @@ flush()
 const table = building.time(() => builder.finish())
 const tablePeakBytes = peakBytes()
 const checking = new Stopwatch()
-const { levels, operations } = checking.time(() => verifyIsolation(table, { levels: [level as IsolationLevel], limits }))
+const { levels, operations } = checking.time(() => verifyIsolation(table, { levels: [level as IsolationLevel], ...limits }))
 const [result] = levels
 if (result === undefined) throw new Error(`${level} was not checked`)
 const figures: GeneratedTransactionsFigures = {

@@ -2,7 +2,7 @@
 import { clock } from './clock.ts'
 
 /** Resource limits for a search. Reaching one gives the verdict `unknown`. */
-export interface Limits {
+export interface BudgetLimits {
   /** The time limit for one file or history, across all its keys. Unlimited by default. */
   readonly seconds?: number
   /** The time limit for reading a file before it is checked. Defaults to `seconds`. */
@@ -33,7 +33,7 @@ export class Budget {
   #stepsUntilCheck = stepsPerClockCheck
 
   /** @param onClockCheck called on every clock check, so a long search calls it periodically */
-  constructor({ seconds = Number.POSITIVE_INFINITY, megabytes = 1024 }: Limits = {}, onClockCheck: () => void = () => {}) {
+  constructor({ seconds = Number.POSITIVE_INFINITY, megabytes = 1024 }: BudgetLimits = {}, onClockCheck: () => void = () => {}) {
     this.#deadline = clock.now() + 1000 * seconds
     this.bytes = megabytes * 2 ** 20
     this.#onClockCheck = onClockCheck

@@ -1,5 +1,5 @@
 /** Options shared by the history checkers, and their rules. */
-import type { Limits } from './budget.ts'
+import type { BudgetLimits } from './budget.ts'
 import { HistoryError } from './history-error.ts'
 import { limitRule, type OptionRules } from './options.ts'
 import type { Value } from './value.ts'
@@ -30,15 +30,23 @@ export interface LimitOptions {
   readonly timeMs?: number
   /** The memory limit, in bytes; 1 GiB by default. */
   readonly memoryBytes?: number
-  /** The limits as one object. `limits.seconds` and `limits.megabytes` are aliases of `timeMs` and `memoryBytes`, in other units. */
+  /** The limits on a single phase of the check. */
   readonly limits?: Limits
 }
 
-const limitsRules: OptionRules<Limits> = { seconds: true, readSeconds: true, megabytes: true }
+/** The limits on a single phase of a history check. */
+export interface Limits {
+  /** The time limit for reading a file before it is checked, in seconds. By default, `timeMs` applies. */
+  readonly readSeconds?: number
+}
+
 export const limitOptionRules: OptionRules<LimitOptions> = {
-  timeMs: { ...limitRule, alias: { option: 'limits', member: 'seconds', unit: 1000 } },
-  memoryBytes: { ...limitRule, alias: { option: 'limits', member: 'megabytes', unit: 2 ** 20 } },
-  limits: { members: limitsRules },
+  timeMs: limitRule,
+  memoryBytes: limitRule,
+  limits: {
+    expected: 'an object with only readSeconds (the other limits are the options timeMs and memoryBytes)',
+    fits: (value) => typeof value === 'object' && value !== null && Object.keys(value).every((name) => name === 'readSeconds'),
+  },
 }
 export const readingRules: OptionRules<Reading> = {
   fail: ['did-not-happen', 'observed'],
@@ -50,8 +58,8 @@ export const readingRules: OptionRules<Reading> = {
 
 export const badHistoryOption = (message: string): HistoryError => new HistoryError('option', message)
 
-/** Merges the limits and their aliases, which `validateOptions` has found to agree. */
-export function resolveLimits({ timeMs, memoryBytes, limits }: LimitOptions): Limits {
+/** Converts the limits to the units of a `Budget`. */
+export function resolveLimits({ timeMs, memoryBytes, limits }: LimitOptions): BudgetLimits {
   return {
     ...limits,
     ...(timeMs !== undefined && { seconds: timeMs / 1000 }),
@@ -61,10 +69,8 @@ export function resolveLimits({ timeMs, memoryBytes, limits }: LimitOptions): Li
 
 /** Returns the options with `spent` seconds deducted from the time limit, so that successive checks share one limit. */
 export function withTimeLeft<T extends LimitOptions>(options: T, spent: number): T {
-  const { seconds } = resolveLimits(options)
-  if (seconds === undefined) return options
-  const { timeMs: _, ...others } = options
-  return { ...others, limits: { ...options.limits, seconds: Math.max(0, seconds - spent) } } as T
+  // The result may be validated again, and a limit must be greater than 0.
+  return options.timeMs === undefined ? options : { ...options, timeMs: Math.max(Number.MIN_VALUE, options.timeMs - 1000 * spent) }
 }
 
 /** Returns the options that are listed in `names`, for passing to a function that accepts only those. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { badHistoryOption, limitOptionRules, readingRules } from './history-options.ts'
-import { booleanRule, countRule, functionRule, type OptionRules, requireLimit, stringRule, validateOptions } from './options.ts'
+import { booleanRule, countRule, functionRule, type OptionRules, stringRule, validateOptions } from './options.ts'
 
 type Options = Record<string, unknown>
 
@@ -30,9 +30,8 @@ describe('validateOptions with a table of rules', () => {
     ['values that fit their rules', { retry: false, runs: 1, title: '', setup: () => {} }],
     ['null for a boolean', { retry: null }],
     ['nested options', { faults: { crash: true, network: { drops: 2 } }, reading: { nil: 'unknown', initial: 'x' } }],
-    ['limits without their aliases', { timeMs: 0.5, memoryBytes: Number.POSITIVE_INFINITY }],
-    ['aliases without their limits', { limits: { seconds: 0, readSeconds: 1, megabytes: 1 } }],
-    ['limits that agree with their aliases', { timeMs: 1500, memoryBytes: 2 ** 21, limits: { seconds: 1.5, megabytes: 2 } }],
+    ['limits', { timeMs: 0.5, memoryBytes: Number.POSITIVE_INFINITY }],
+    ['a limit on reading', { limits: { readSeconds: 1 } }],
     ['an unknown member that is inherited', Object.create({ helper: 1 })],
   ])('accepts %s', (_what, options) => {
     expect(() => validate(options)).not.toThrow()
@@ -52,17 +51,15 @@ describe('validateOptions with a table of rules', () => {
     [{ setup: null }, 'setup must be a function, not null'],
     [{ faults: { network: { drops: -1 } } }, 'run: faults.network.drops must be a positive integer, not -1'],
     [{ reading: { nil: 'none' } }, 'run: reading: nil cannot be "none"'],
-    [{ limits: { second: 1 } }, 'run: limits: unknown option "second"; did you mean "seconds"?'],
-    [{ timeMs: 1, limits: null }, 'run: limits: the options must be an object, not null'],
+    [{ limits: { seconds: 1 } }, 'the other limits are the options timeMs and memoryBytes), not { seconds: 1 }'],
+    [{ limits: null }, 'run: limits must be an object'],
     [{ timeMs: 0 }, 'timeMs must be a number greater than 0, not 0'],
     [{ memoryBytes: '1' }, 'memoryBytes must be a number greater than 0'],
-    [{ timeMs: 1000, limits: { seconds: 2 } }, 'run: timeMs (1000) and limits.seconds (2) set the same limit to different values'],
-    [{ limits: { megabytes: 1 }, memoryBytes: 1e6 }, 'memoryBytes (1000000) and limits.megabytes (1) set the same limit'],
   ])('rejects %o', (options, message) => {
     expect(() => validate(options)).toThrow(expect.objectContaining({ code: 'bad-option', message: expect.stringContaining(message) }))
   })
 
-  it.each<Options>([{ unknown: 1 }, { evidence: 'all' }, { runs: 0 }, { limits: { unknown: 1 } }, { timeMs: 1, limits: { seconds: 1 } }])(
+  it.each<Options>([{ unknown: 1 }, { evidence: 'all' }, { runs: 0 }, { limits: { unknown: 1 } }])(
     "throws the caller's kind of error for %o",
     (options) => {
       expect(() => validateOptions('run', options, rules, badHistoryOption)).toThrow(
@@ -80,25 +77,5 @@ describe('validateOptions with a list of names', () => {
   it('lists all names if an unknown one resembles none', () => {
     const names = Array.from({ length: 12 }, (_, i) => `option${i}`)
     expect(() => validate({ x: 1 }, names)).toThrow(`run: unknown option "x"; expected one of ${names.join(', ')}`)
-  })
-})
-
-describe('requireLimit', () => {
-  const requireTime = (timeMs: number | undefined, timeoutMs: number | undefined) => () =>
-    requireLimit('timeMs', timeMs, { name: 'timeoutMs', value: timeoutMs }, (problem) => new Error(problem))
-
-  it.each([
-    [undefined, 5],
-    [5, undefined],
-    [5, 5],
-  ])('accepts the limit %s with the alias %s', (limit, alias) => {
-    expect(requireTime(limit, alias)).not.toThrow()
-  })
-
-  it.each([
-    [0, undefined, 'timeMs must be a number greater than 0, not 0'],
-    [5, 6, 'remove timeoutMs'],
-  ])('rejects the limit %s with the alias %s', (limit, alias, message) => {
-    expect(requireTime(limit, alias)).toThrow(message)
   })
 })

@@ -1,4 +1,4 @@
-/** Rejects unknown, invalid and conflicting options. They would otherwise be ignored silently, and the verdict trusted. */
+/** Rejects unknown and invalid options. They would otherwise be ignored silently, and the verdict trusted. */
 import { inspect } from 'node:util'
 import { badOption } from './errors.ts'
 import { suggest } from './names.ts'
@@ -8,8 +8,6 @@ export interface OptionRule {
   /** Completes the sentence "The option must be ...". */
   readonly expected: string
   readonly fits: (value: unknown) => boolean
-  /** A member of another option that sets the same limit, in units of `unit` times those of this option. If both are given, they must agree. */
-  readonly alias?: { readonly option: string; readonly member: string; readonly unit: number }
 }
 
 /** The rule for an option whose value is itself an object of options. */
@@ -64,30 +62,8 @@ export function validateOptions<T extends object>(
     } else if (!rule.fits(value)) {
       const given = inspect(value, { depth: 1, breakLength: Number.POSITIVE_INFINITY, compact: true, maxStringLength: 200 })
       throw errorOf(`${context}: ${path} must be ${rule.expected}, not ${given}`)
-    } else if (rule.alias !== undefined) {
-      const { option, member, unit } = rule.alias
-      const alias = { name: `${option}.${member}`, value: Object(Reflect.get(options, option))[member], unit }
-      requireLimit(path, value, alias, (problem) => errorOf(`${context}: ${problem}`))
     }
   }
-}
-
-/** Another name for a limit. One of its units equals `unit` units of the limit; 1 by default. */
-interface LimitAlias {
-  readonly name: string
-  readonly value: number | undefined
-  readonly unit?: number
-}
-
-/**
- * Validates a limit that the caller may also have given under an alias.
- * @throws the result of `errorOf` if `value` is not a positive number, or if the alias has a different value
- */
-export function requireLimit(name: string, value: number | undefined, alias: LimitAlias, errorOf: (problem: string) => Error): void {
-  if (value === undefined) return
-  if (!limitRule.fits(value)) throw errorOf(`${name} must be ${limitRule.expected}, not ${value}`)
-  if (alias.value !== undefined && alias.value !== value / (alias.unit ?? 1))
-    throw errorOf(`${name} (${value}) and ${alias.name} (${alias.value}) set the same limit to different values; remove ${alias.name}`)
 }
 
 function isList(rules: object): rules is readonly string[] {

@@ -150,7 +150,7 @@ done
 
   it('stops at the time limit even if a node is in an endless loop', async () => {
     const bin = programs.node(`node.on('echo', () => { for (;;) {} })`)
-    const { verdict, reason, interrupted } = await runMaelstrom({ bin, workload: 'echo', timeLimitMs: 8000 })
+    const { verdict, reason, interrupted } = await runMaelstrom({ bin, workload: 'echo', timeMs: 8000 })
     expect([verdict, reason, interrupted]).toEqual([
       'inconclusive',
       'the time limit was reached after 0 of 20 schedules, without a violation',

@@ -2,7 +2,7 @@
 
 // Histories of operations: `verify(history, register)`
 
-export type { Limits } from '../core/budget.ts'
+export type { Limits } from '../core/history-options.ts'
 export type { ConsistencyResult, Decision, Holds, Inapplicable, OracleVerdict, Unknown, Violated } from './decision.ts'
 export { smallestStaleness } from './levels/bounded-staleness.ts'
 export { smallestK } from './levels/k-atomic.ts'

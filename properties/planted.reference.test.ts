@@ -4,9 +4,11 @@
  * To test more histories of each workload:
  *   FUZZ_SEED=7 EFFORT=100 npx vitest run properties/planted.reference.test.ts --testTimeout=3600000
  */
+
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Budget } from '../core/budget.ts'
+import { resolveLimits } from '../core/history-options.ts'
 import { effort } from '../core/testing/effort.ts'
 import { withExamples } from '../core/testing/examples.ts'
 import type { Value } from '../core/value.ts'
@@ -24,11 +26,11 @@ const numRuns = effort(70)
 
 /** The number of histories of each kind whose evidence is checked. For the rest, only the verdict is. */
 const thoroughRuns = Math.min(10, effort(6))
-const limits = { seconds: 20 }
+const limits = { timeMs: 20_000 }
 /** Limits that usually suffice to minimize the core. */
-const ample = { seconds: 0.4 }
+const ample = { timeMs: 400 }
 /** Limits that leave little time for minimization. */
-const hasty = { seconds: 0.01 }
+const hasty = { timeMs: 10 }
 
 describe.each(workloads.map((workload) => [workload.name, workload] as const))('generated histories of a %s', (_, workload) => {
   const { spec, initial = spec.initial } = workload
@@ -41,7 +43,7 @@ describe.each(workloads.map((workload) => [workload.name, workload] as const))('
         return
       }
       for (const algorithm of algorithmsFor(operations, workload)) {
-        const decision = decisionOn(operations, workload, initial, { algorithm, limits: ample })
+        const decision = decisionOn(operations, workload, initial, { algorithm, ...ample })
         expect(decision).toMatchObject({ verdict: 'holds' })
         if (decision.verdict === 'holds') expect(witnessError(decision.witness ?? [], operations, spec, initial)).toBeNull()
       }
@@ -59,7 +61,7 @@ describe.each(workloads.map((workload) => [workload.name, workload] as const))('
         return
       }
       for (const algorithm of algorithmsFor(operations, workload)) {
-        const decision = decisionOn(operations, workload, initial, { algorithm, limits: ample })
+        const decision = decisionOn(operations, workload, initial, { algorithm, ...ample })
         expect(decision).toMatchObject({ verdict: 'violated' })
         if (decision.verdict === 'violated') expectProof(decision, operations, workload, initial)
       }
@@ -96,12 +98,12 @@ function isStreamed({ spec, isHardToSearch = false }: Workload): boolean {
 /** Returns the verdict quickly, using the stream for about half of the histories. */
 function hastyVerdict(operations: readonly Operation[], workload: Workload, initial: Value): string {
   if (isStreamed(workload) && operations.length % 2 === 0) return streamed(operations, workload, initial)
-  return decisionOn(operations, workload, initial, { limits: hasty }).verdict
+  return decisionOn(operations, workload, initial, { ...hasty }).verdict
 }
 
 function decisionOn(operations: readonly Operation[], { spec }: Workload, initial: Value, options: VerifyOperationsOptions): Decision {
   const { decision } = verifyOperations(operations, spec, { ...options, initial })
-  return decision.verdict === 'unknown' ? verifyOperations(operations, spec, { ...options, initial, limits }).decision : decision
+  return decision.verdict === 'unknown' ? verifyOperations(operations, spec, { ...options, initial, ...limits }).decision : decision
 }
 
 function algorithmsFor({ length }: readonly Operation[], { isHardToSearch = false }: Workload): ('auto' | 'general')[] {
@@ -109,7 +111,7 @@ function algorithmsFor({ length }: readonly Operation[], { isHardToSearch = fals
 }
 
 function streamed(operations: readonly Operation[], { spec }: Workload, initial: Value): string {
-  const stream = new LinearizabilityStream(spec, { reading: { initial, fail: 'observed' }, limits })
+  const stream = new LinearizabilityStream(spec, { reading: { initial, fail: 'observed' }, ...limits })
   for (const event of eventsOf(operations)) stream.push(event)
   return stream.end().verdict
 }
@@ -149,5 +151,5 @@ function* coreVariants(core: readonly Operation[], position: number): Generator<
 
 function expectContradiction(operations: readonly Operation[], spec: Workload['spec'], initial: Value): void {
   const ordered = operations.map((operation, id) => ({ ...operation, id }))
-  expect(verifyOperations(ordered, spec, { initial, algorithm: 'general', limits }).verdict).toBe('violated')
+  expect(verifyOperations(ordered, spec, { initial, algorithm: 'general', ...limits }).verdict).toBe('violated')
 }

@@ -179,11 +179,11 @@ describe('limits', () => {
     )
 
   it.each([
-    ['time', { seconds: 0.05 }],
-    ['memory', { megabytes: 1 }],
+    ['time', { timeMs: 50 }],
+    ['memory', { memoryBytes: 2 ** 20 }],
   ])('on %s give the verdict unknown, with the progress of the search', (limit, limits) => {
     useSteppingClock(10)
-    const result = verify(hard(0), queue, { limits, algorithm: 'general' })
+    const result = verify(hard(0), queue, { ...limits, algorithm: 'general' })
     expect(result).toMatchObject({ verdict: 'unknown', decision: { verdict: 'unknown', limit } })
     expect(result.decision).toHaveProperty(
       'reached',
@@ -192,11 +192,11 @@ describe('limits', () => {
   })
 
   it('never cause a wrong verdict', { tags: 'slow' }, () => {
-    for (const seconds of [0, 0.001, 0.01, 0.1]) {
-      expect(verify(hard(5), queue, { limits: { seconds } }).verdict).not.toBe('violated')
-      expect(verify(hard(0), queue, { limits: { seconds } }).verdict).not.toBe('holds')
+    for (const seconds of [Number.MIN_VALUE, 0.001, 0.01, 0.1]) {
+      expect(verify(hard(5), queue, { timeMs: 1000 * seconds }).verdict).not.toBe('violated')
+      expect(verify(hard(0), queue, { timeMs: 1000 * seconds }).verdict).not.toBe('holds')
       for (const level of levelNames) {
-        const { verdict } = verify(stale, register, { level, limits: { seconds } })
+        const { verdict } = verify(stale, register, { level, timeMs: 1000 * seconds })
         expect(['unknown', verify(stale, register, { level }).verdict]).toContain(verdict)
       }
     }
@@ -208,6 +208,6 @@ describe('limits', () => {
       ...events([90, 'invoke', 'dequeue'], [90, 'ok', 'dequeue', 77]).map((event) => ({ ...event, key: 'easy' })),
     ].map((event, index) => ({ ...event, index }))
     useSteppingClock(50)
-    expect(verify(keyed, queue, { limits: { seconds: 2 }, algorithm: 'general' })).toMatchObject({ verdict: 'violated', key: 'easy' })
+    expect(verify(keyed, queue, { timeMs: 2000, algorithm: 'general' })).toMatchObject({ verdict: 'violated', key: 'easy' })
   })
 })

@@ -139,11 +139,11 @@ class RaceSearch {
   }
 
   async #search(): Promise<RaceSearchResult | RaceReport> {
-    const { replay, seconds = Number.POSITIVE_INFINITY, separate, schedules: budget, requireExhaustive } = this.#options
+    const { replay, separate, schedules: budget, requireExhaustive } = this.#options
     const { run: first } = await this.#oracle.warmUp()
     await this.#oracle.runSerialOrders()
     if (replay !== undefined) return this.#runReplay(replay)
-    this.#deadlineMs = elapsedMs() + (this.#options.timeMs ?? 1000 * seconds)
+    this.#deadlineMs = elapsedMs() + (this.#options.timeMs ?? Number.POSITIVE_INFINITY)
 
     const maxSchedules = budget ?? raceDefaults.schedules
     const parts = await runSearchParts({
@@ -179,8 +179,7 @@ class RaceSearch {
         `${plural(diverged, 'schedule')} did not repeat, so something is not reset by setup or is nondeterministic, such as a random delay or a timer that started before setup.`,
       )
     else if (!isExhausted) {
-      const timeOption = this.#options.seconds === undefined ? 'timeMs' : 'seconds'
-      const limit = elapsedMs() > this.#deadlineMs && schedules < maxSchedules ? timeOption : 'schedules'
+      const limit = elapsedMs() > this.#deadlineMs && schedules < maxSchedules ? 'timeMs' : 'schedules'
       const { sentence, isNormal } = describeRemainder(parts, schedules, limit)
       this.#coverage[isNormal ? 'untested' : 'assumptions'].add(sentence)
       // A test that passes shows no result, and this bound leaves even some orders at the servers untried.

@@ -3,7 +3,7 @@ import { isRegExp } from 'node:util/types'
 import type { SharedCheckResult } from '../core/caveats.ts'
 import { rejectingSignalRule, type SharedCheckOptions, sharedOptionRules } from '../core/check-options.ts'
 import { badOption } from '../core/errors.ts'
-import { booleanRule, functionRule, type OptionRule, type OptionRules, requireLimit, validateOptions } from '../core/options.ts'
+import { booleanRule, functionRule, type OptionRule, type OptionRules, validateOptions } from '../core/options.ts'
 import type { RaceFaultKind, RaceFaults } from './scheduler/faults.ts'
 import { replayPattern } from './search/replay-string.ts'
 
@@ -64,8 +64,6 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> extends SharedCh
    * random schedules, adds at most as many again.
    */
   readonly schedules?: number
-  /** An alias of `timeMs`, in seconds. */
-  readonly seconds?: number
   /** Rejects unless every schedule was covered and all I/O was controlled. */
   readonly requireExhaustive?: boolean
   /** The virtual milliseconds by which a timer may overtake other steps; 1,000 by default. */
@@ -143,7 +141,6 @@ export const raceOptionRules: OptionRules<GivenRaceOptions> = {
     expected: 'a positive integer or Infinity',
     fits: (value) => value === Number.POSITIVE_INFINITY || (Number.isInteger(value) && Number(value) > 0),
   },
-  seconds: durationRule,
   requireExhaustive: booleanRule,
   latency: durationRule,
   maxPause: durationRule,
@@ -202,7 +199,6 @@ function validateCombination(options: AnyRaceOptions): void {
     fail(`${JSON.stringify(replay)} is not a replay string; copy it from the report, as in replay: 'aabba'`)
   if (replay !== undefined && options.requireExhaustive)
     fail('replay runs one schedule, which cannot be exhaustive; remove requireExhaustive')
-  requireLimit('timeMs', options.timeMs, { name: 'seconds', value: options.seconds, unit: 1000 }, fail)
   if (restart !== undefined && !faults.crash) fail('restart runs after a crash; add faults: { crash: true }')
   if (retry !== undefined && !faults.crash && !faults.lostReply) fail('retry applies after a crash or a lost reply; add one to faults')
 }

@@ -41,5 +41,5 @@ const record: Recorder = recorder({ timeoutMs: 100, errors: (_, { f }) => (f ===
 export const seen: Promise<boolean> = record.client('ada').call('flip', null, async () => true, { result: (on) => on })
 // @ts-expect-error: an error must be classified as 'fail' or 'info'
 recorder({ errors: () => 'ok' })
-export const judgement: ConsistencyResult = verify(record.history, switchSpec, { limits: { seconds: 1 } })
+export const judgement: ConsistencyResult = verify(record.history, switchSpec, { timeMs: 1000 })
 export { readTrace, showTrace }

@@ -110,7 +110,7 @@ function runOrReplay(
   callbacks: Pick<MaelstromOptions, 'signal' | 'onRun'>,
 ): Promise<MaelstromResult> {
   const { bin, workload, replay, timeLimit, out, json: _, failOnWarning: __, ...rest } = flags
-  const common = { folder, ...callbacks, ...(timeLimit === undefined ? {} : { timeLimitMs: timeLimit }) }
+  const common = { folder, ...callbacks, ...(timeLimit === undefined ? {} : { timeMs: timeLimit }) }
   if (replay !== undefined) {
     const conflictingFlag = workload !== undefined ? 'workload' : Object.keys(rest)[0]
     if (conflictingFlag !== undefined)

@@ -15,13 +15,13 @@ const csv = 'client,op,value,start,end\n0,write,1,0,1\n'
 const edn = '{:process 0 :type :invoke :f :write :value '
 
 /** Reads a file that never ends, so the test passes only if a limit stops the reading. */
-function readEndless(start: string, repeated: string, limits: ReadOptions['limits'] = {}): void {
+function readEndless(start: string, repeated: string, limits: Partial<ReadOptions> = {}): void {
   const chunk = Buffer.from(repeated.repeat(2 ** 18))
   function* chunks(): Generator<Uint8Array> {
     yield Buffer.from(start)
     for (;;) yield chunk
   }
-  readHistory(chunks(), { file: 'h', limits })
+  readHistory(chunks(), { file: 'h', ...limits })
 }
 
 describe('reading', () => {
@@ -34,8 +34,10 @@ describe('reading', () => {
     ['a CSV row', `${csv}0,write,`, 'a', 3],
     ['a quoted CSV cell of many lines', `${csv}0,write,"`, '0,write,1,0,1\n', 3],
   ])('stops at the time and memory limits inside %s', { tags: 'slow' }, (_, start, repeated, line) => {
-    expect(() => readEndless(start, repeated, { megabytes: 10 })).toThrow(`h:${line}:1: reading was stopped by the memory limit`)
-    expect(() => readEndless(start, repeated, { seconds: 0 })).toThrow(`h:${line}:1: reading was stopped by the time limit`)
+    expect(() => readEndless(start, repeated, { memoryBytes: 10 * 2 ** 20 })).toThrow(
+      `h:${line}:1: reading was stopped by the memory limit`,
+    )
+    expect(() => readEndless(start, repeated, { timeMs: Number.MIN_VALUE })).toThrow(`h:${line}:1: reading was stopped by the time limit`)
   })
 
   it.each([
@@ -43,13 +45,15 @@ describe('reading', () => {
     ['JSON Lines', '', '{"op":"write","start":0,"end":1}\n'],
     ['a list inside an object', '{"rows": [', '{"op":"write","start":0,"end":1},'],
   ])('stops at the memory limit in a table of %s', { tags: 'slow' }, (_, start, row) => {
-    expect(() => readEndless(start, row, { megabytes: 50 })).toThrow('stopped by the memory limit; raise --memory, add --stream')
+    expect(() => readEndless(start, row, { memoryBytes: 50 * 2 ** 20 })).toThrow(
+      'stopped by the memory limit; raise --memory, add --stream',
+    )
   })
 
   it('streams a table in less memory than its events would need', { tags: 'slow' }, () => {
     const rows = Array.from({ length: 50_000 }, (_, i) => `0,write,${String(i).padStart(80, 'v')},${2 * i},${2 * i + 1}\n`)
     const chunks = [Buffer.from(`client,op,value,start,end\n${rows.join('')}`)]
-    const options = { file: 'h', limits: { megabytes: 40 } }
+    const options = { file: 'h', memoryBytes: 40 * 2 ** 20 }
     expect(() => readHistory(chunks, options)).toThrow('memory limit')
     expect([...openHistory(chunks, options).events]).toHaveLength(100_000)
   })
@@ -104,7 +108,7 @@ describe('reading', () => {
 
   it.each([json, edn])('accepts a million elements within 100 MiB after %s', { tags: 'slow' }, (start) => {
     const text = `${start}[${Array.from({ length: 1e6 }, (_, i) => i).join(',')}]}`
-    expect(readHistory([Buffer.from(text)], { file: 'h', limits: { megabytes: 100 } }).history[0]?.value).toHaveLength(1e6)
+    expect(readHistory([Buffer.from(text)], { file: 'h', memoryBytes: 100 * 2 ** 20 }).history[0]?.value).toHaveLength(1e6)
   })
 
   it.each([
@@ -112,7 +116,7 @@ describe('reading', () => {
     [`${edn}"${'a'.repeat(50_000)}"}`, ' '],
   ])('does not count the collection of all events as one value (%#)', { tags: 'slow' }, (event, separator) => {
     const text = `[${Array.from({ length: 120 }, (_, i) => event.replace('0', String(i))).join(separator)}]`
-    expect(readHistory([Buffer.from(text)], { file: 'h', limits: { megabytes: 1 } }).history).toHaveLength(120)
+    expect(readHistory([Buffer.from(text)], { file: 'h', memoryBytes: 2 ** 20 }).history).toHaveLength(120)
   })
 
   it('decompresses a large gzip file in small chunks, and detects its truncation', { tags: 'slow' }, () => {

@@ -1,7 +1,7 @@
 /** Timeouts and timestamps of the recorders. Both keep working under fake timers. */
 import { clock } from '../../core/clock.ts'
-import { HistoryError } from '../../core/history-error.ts'
-import { requireLimit } from '../../core/options.ts'
+import { badHistoryOption } from '../../core/history-options.ts'
+import { limitRule, validateOptions } from '../../core/options.ts'
 import { settlesWithin, startRealTimer } from '../../core/timers.ts'
 
 /** The error for a recorded operation that took too long, and whose outcome is therefore unknown. */
@@ -15,7 +15,11 @@ export class TimeoutError extends Error {
  */
 export function resolveTimeout(context: string, options: { readonly timeMs?: number; readonly timeoutMs?: number }): number | undefined {
   const { timeMs, timeoutMs } = options
-  requireLimit('timeMs', timeMs, { name: 'timeoutMs', value: timeoutMs }, (problem) => new HistoryError('option', `${context}: ${problem}`))
+  validateOptions(context, { timeMs }, { timeMs: limitRule }, badHistoryOption)
+  if (timeMs !== undefined && timeoutMs !== undefined && timeMs !== timeoutMs)
+    throw badHistoryOption(
+      `${context}: timeMs (${timeMs}) and timeoutMs (${timeoutMs}) set the same limit to different values; remove timeoutMs`,
+    )
   return timeMs ?? timeoutMs
 }
 

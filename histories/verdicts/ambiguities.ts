@@ -89,6 +89,6 @@ const stricterReadingSeconds = 2
  */
 export function limitRecheck<T extends LimitOptions>(options: T, spentSeconds: number, parts = 1): T | null {
   const left = withTimeLeft(options, spentSeconds)
-  const seconds = Math.min(stricterReadingSeconds, left.limits?.seconds ?? Number.POSITIVE_INFINITY)
-  return seconds > spentSeconds ? { ...left, limits: { ...left.limits, seconds: seconds / parts } } : null
+  const timeMs = Math.min(1000 * stricterReadingSeconds, left.timeMs ?? Number.POSITIVE_INFINITY)
+  return timeMs > Math.max(1000 * spentSeconds, Number.MIN_VALUE) ? { ...left, timeMs: timeMs / parts } : null
 }

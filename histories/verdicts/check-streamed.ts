@@ -2,7 +2,7 @@
 import { Budget } from '../../core/budget.ts'
 import { clock } from '../../core/clock.ts'
 import { isHistoryError } from '../../core/history-error.ts'
-import { resolveLimits, withTimeLeft } from '../../core/history-options.ts'
+import { limitOptionRules, pickOptions, resolveLimits, withTimeLeft } from '../../core/history-options.ts'
 import { keyOf } from '../../core/value.ts'
 import { checkLevel } from '../../properties/check-level.ts'
 import { nothingChecked } from '../../properties/decision.ts'
@@ -149,7 +149,7 @@ function runStream(
   stopsAtStall?: () => boolean,
 ): ConsistencyResult {
   const started = clock.now()
-  const stream = new LinearizabilityStream(spec, { reading, limits: resolveLimits(options) }, stopsAtStall)
+  const stream = new LinearizabilityStream(spec, { reading, ...pickOptions(options, limitOptionRules) }, stopsAtStall)
   for (const event of events) {
     stream.push(event)
     if (stream.decision) break

@@ -77,7 +77,7 @@ it('warns of skipped reads of nil only if they would be a violation, and the use
       return [`:invoke :f :${f} :value ${f === 'read' ? 'nil' : value}`, `:ok :f :${f} :value ${value}`]
     })
     writeFileSync(join(folder, 'history.edn'), lines.map((line) => `{:process 0 :type ${line}}\n`).join(''))
-    return verifyFile(join(folder, 'history.edn'), { reading, limits: { seconds: 60 } }).warnings
+    return verifyFile(join(folder, 'history.edn'), { reading, timeMs: 60_000 }).warnings
   }
   expect(listWarnings(['write 1', 'read nil', 'read 1'])).toEqual([expect.stringContaining('With --nil value, linearizable is violated')])
   expect(listWarnings(['write 1', 'read nil', 'read 1'], { nil: 'unknown' })).toEqual([])

@@ -21,14 +21,14 @@ describe('a streamed check that stalls', () => {
     ['holds', false],
     ['violated', true],
   ])('reaches the verdict %s in memory if the history fits', (verdict, endsStale) => {
-    const { results, warnings } = verifyFile(writeHistory(endsStale), { stream: true, limits: { seconds: 30 } })
+    const { results, warnings } = verifyFile(writeHistory(endsStale), { stream: true, timeMs: 30_000 })
     expect(results).toMatchObject([{ verdict }])
     expect(warnings).toContainEqual(expect.stringContaining('checked in memory'))
   })
 
   it('keeps streaming if the history exceeds the memory limit', () => {
     useSteppingClock(10)
-    const { results, operations } = verifyFile(writeHistory(false), { stream: true, limits: { seconds: 0.5, megabytes: 1 } })
+    const { results, operations } = verifyFile(writeHistory(false), { stream: true, timeMs: 500, memoryBytes: 2 ** 20 })
     expect(results).toMatchObject([{ verdict: 'unknown' }])
     expect(operations).toBeNull()
   })

@@ -135,7 +135,7 @@ describe('verifyFile', () => {
       ...many(':ok :dequeue', (i) => `${i === 23 ? 0 : i % 6}`),
     )
     for (const stream of [false, true])
-      expect(verifyText(hard, { stream, algorithm: 'general', limits: { seconds: 0.1 } }).results).toMatchObject([
+      expect(verifyText(hard, { stream, algorithm: 'general', timeMs: 100 }).results).toMatchObject([
         { verdict: 'unknown', decision: { limit: 'time' } },
       ])
   })

@@ -344,14 +344,14 @@ describe('limits', () => {
   const applicable = isolationLevels.length
 
   it('every level is unknown with a time limit of zero', () => {
-    const result = verifyIsolation(registers, { levels: isolationLevels, limits: { seconds: 0 } })
+    const result = verifyIsolation(registers, { levels: isolationLevels, timeMs: Number.MIN_VALUE })
     const limits = result.levels.map(({ verdict, because }) => because.kind === 'limit' && `${verdict}: ${because.limit}`)
     expect(limits).toEqual(Array.from({ length: applicable }, () => 'unknown: time'))
     expect(result).toMatchObject({ strongest: [], weakest: [], anomalies: [], anomaliesLimit: 'time' })
   })
 
   it.each([0.02, 0.2, 0.6])('verdicts reached within %s seconds agree with an unlimited check', (seconds) => {
-    const result = verifyIsolation(registers, { levels: isolationLevels, limits: { seconds } })
+    const result = verifyIsolation(registers, { levels: isolationLevels, timeMs: 1000 * seconds })
     const known = verifyIsolation(registers, { levels: ['snapshot-isolation', 'strict-serializable'] })
     for (const { level, verdict } of known.levels) {
       const found = result.levels.find((one) => one.level === level)?.verdict
@@ -360,7 +360,7 @@ describe('limits', () => {
   })
 
   it.each([0.1, 0.5])('a limit of %s MB gives unknown verdicts instead of an error', (megabytes) => {
-    const result = verifyIsolation(registers, { levels: isolationLevels, limits: { megabytes } })
+    const result = verifyIsolation(registers, { levels: isolationLevels, memoryBytes: megabytes * 2 ** 20 })
     const limits = new Set(result.levels.flatMap(({ because }) => (because.kind === 'limit' ? [because.limit] : [])))
     expect([...limits]).toEqual(['memory'])
   })
@@ -372,7 +372,7 @@ describe('limits', () => {
     useSteppingClock(8)
     const { levels } = verifyIsolation(hard, {
       levels: ['read-uncommitted', 'strong-session-snapshot-isolation'],
-      limits: { seconds: 0.5 },
+      timeMs: 500,
     })
     expect(levels.map(({ verdict }) => verdict)).toEqual(['holds', 'unknown'])
   })

@@ -86,5 +86,5 @@ it.each([
     ...createBatch(3, (i) => ({ input: 300 + i, output: i >= staleCount })),
     ...createBatch(4, (i) => ({ input: i, output: i > 0 })),
   ]
-  expect(verifyOperations(operations, set, { level: 'monotonic-writes', limits: { megabytes: 4 } }).decision).toMatchObject(decision)
+  expect(verifyOperations(operations, set, { level: 'monotonic-writes', memoryBytes: 4 * 2 ** 20 }).decision).toMatchObject(decision)
 })

@@ -71,16 +71,16 @@ describe('the checks for registers', () => {
 })
 
 describe('a register with many clients and timeouts', () => {
-  const limits = { seconds: 30 }
+  const limits = { timeMs: 30_000 }
 
   it.each([0, 5])('holds if it is valid, with %i values (0: unique)', (values) => {
     const history = simulateRegister({ clients: 40, operations: 1000, timeouts: 0.1, values })
-    expect(verify(history, casRegister, { limits, reading: { fail: 'observed' } }).verdict).toBe('holds')
+    expect(verify(history, casRegister, { ...limits, reading: { fail: 'observed' } }).verdict).toBe('holds')
   })
 
   it('holds if failed comparisons must be explained by timed-out updates', { tags: 'slow' }, () => {
     const history = simulateRegister({ clients: 5, operations: 5000, timeouts: 0.3, values: 0 })
-    expect(verify(history, casRegister, { limits, reading: { fail: 'observed' } }).verdict).toBe('holds')
+    expect(verify(history, casRegister, { ...limits, reading: { fail: 'observed' } }).verdict).toBe('holds')
   })
 
   const custom = defineSpec<Value>({ name: 'cell', initial: null, operations: { ...casRegister.operations }, observers: ['read'] })
@@ -91,7 +91,7 @@ describe('a register with many clients and timeouts', () => {
     ['a custom specification', custom, 5],
   ])('has a conflict of three operations after a late stale read, with %s', { tags: 'slow' }, (_, spec, values) => {
     const history = simulateRegister({ clients: 10, operations: 1000, timeouts: 0.1, values, endsStale: true })
-    expect(verify(history, spec, { limits }).decision).toMatchObject({
+    expect(verify(history, spec, { ...limits }).decision).toMatchObject({
       verdict: 'violated',
       core: [{ input: -1 }, { input: -2 }, { output: -1 }],
       prefix: history.length,

@@ -142,7 +142,7 @@ describe('LinearizabilityStream', () => {
 
   it('returns unknown with its progress at the time limit', () => {
     useSteppingClock(10)
-    const stream = new LinearizabilityStream(queue as unknown as Spec, { limits: { seconds: 0.05 } })
+    const stream = new LinearizabilityStream(queue as unknown as Spec, { timeMs: 50 })
     let index = 0
     const push = (who: number, type: HistoryEvent['type'], f: string, value: Value): void =>
       stream.push({ index: index++, process: who, type, f, value })
@@ -206,13 +206,13 @@ describe('LinearizabilityStream', () => {
     })
 
     it('stops at the memory limit', () => {
-      const stream = new LinearizabilityStream(registers, { limits: { megabytes: 2 } })
+      const stream = new LinearizabilityStream(registers, { memoryBytes: 2 * 2 ** 20 })
       written(stream)
       expect(stream.end()).toMatchObject({ verdict: 'unknown', limit: 'memory' })
     })
 
     it('stops at the memory limit when a pending operation blocks the event queue', () => {
-      const stream = new LinearizabilityStream(registers, { limits: { megabytes: 2 } })
+      const stream = new LinearizabilityStream(registers, { memoryBytes: 2 * 2 ** 20 })
       stream.push({ index: 0, process: 'slow', type: 'invoke', f: 'write', value: 1 })
       for (let index = 1; index < 20_000; index++)
         stream.push({ index, process: 0, type: index % 2 === 1 ? 'invoke' : 'ok', f: 'write', value: 2 })

@@ -121,10 +121,6 @@ describe('a load that is abandoned', () => {
     expect(await listFindings({ ...createOptions(false), accept })).toEqual([])
   })
 
-  it('is accepted by the names that it had in 0.5.0', async () => {
-    expect(await listFindings({ ...createOptions(false), accept: [/, when .*: effect load differs at the end$/] })).toEqual([])
-  })
-
   it('does not hide, once accepted, that its end makes the cache forget the next load', async () => {
     expect(await listFindings({ ...createOptions(true), accept, schedules: 1500 })).toContainEqual(
       expect.stringMatching(/: effect load differs at the end$/),

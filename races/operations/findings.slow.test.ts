@@ -49,13 +49,6 @@ describe('calls that share an invocation', () => {
     expect(await listFindings({ ...refresher, schedules: 1000, accept: [/shares? .*invocation of issue/] })).toEqual([])
   })
 
-  it('are accepted by the names that they had in 0.5.0', async () => {
-    const operations = { refresh: refresher.operations.refresh }
-    const accept = ['refresh | refresh: refresh returns too little', 'refresh | refresh: observe returns too little']
-    expect(await checkRaces({ ...refresher, operations, accept, schedules: 300 })).toMatchObject({ accepted: accept, warnings: [] })
-    expect(await listFindings({ ...refresher, operations, accept: accept.slice(0, 1) })).toEqual([shared])
-  })
-
   it('fail if they get the same ID', async () => {
     expect(await listFindings({ setup: refresher.setup, operations: { nextId: (ids) => ids.refresh() } })).toEqual([shared])
   })

@@ -6,7 +6,7 @@
  * same symptom. If it has further operations, they may distort a wrong result, so it only needs to concern the same result.
  *
  * Failures that consist only in a shared invocation, or in the repetition of an interrupted effect, are named after that cause, whatever
- * their triggers. Each also has its ordinary name, by which `accept` may list it instead.
+ * their triggers.
  */
 import { joinWithAnd } from '../../core/text/quantities.ts'
 import type { ScenarioFailure } from './judge.ts'
@@ -54,15 +54,14 @@ export class FindingSet {
    */
   add(failure: ScenarioFailure, schedules: number, shared?: string): void {
     const { scenario } = failure.execution
-    const isAccepted = (name: string): boolean => this.#accept.some((entry) => matchesEntry(name, entry))
-    let trigger = describeTrigger(scenario)
     const { text, plainText } = failure.symptom
-    let name = `${trigger}: ${plainText ?? text}`
-    if (shared === undefined || isAccepted(name)) this.#known.push(failure)
+    const cause = shared ?? (plainText === undefined ? undefined : text)
+    const trigger = cause ?? describeTrigger(scenario)
+    const name = cause ?? `${trigger}: ${text}`
+    if (shared === undefined) this.#known.push(failure)
     else this.sharedInvocations.add(shared)
-    if (!isAccepted(name) && (shared ?? plainText) !== undefined) name = trigger = shared ?? text
     if (this.all.some((finding) => finding.name === name)) return
-    this.all.push({ ...failure, name, trigger, schedules, isAccepted: isAccepted(name) })
+    this.all.push({ ...failure, name, trigger, schedules, isAccepted: this.#accept.some((entry) => matchesEntry(name, entry)) })
     if (this.unaccepted.filter((finding) => finding.trigger === trigger).length === maxSymptoms) this.crowded.set(trigger, scenario)
   }
 

@@ -3,7 +3,7 @@ import { isRegExp } from 'node:util/types'
 import { pick } from '../../core/collections.ts'
 import { badOption } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
-import { type OptionRules, requireLimit, validateOptions } from '../../core/options.ts'
+import { type OptionRules, validateOptions } from '../../core/options.ts'
 import { isSpec, type Spec } from '../../properties/spec.ts'
 import { copyOptions, type RaceOptions, type RaceSearchResult, raceOptionRules, resultRules } from '../options.ts'
 import { ArgumentDomain, type ArgumentSource } from './arguments.ts'
@@ -27,18 +27,7 @@ export type RaceOperations<App, Entries> = {
 }
 
 /** The options that mean the same with `calls` and with `operations`. */
-const sharedNames = [
-  'setup',
-  'teardown',
-  'harmless',
-  'replay',
-  'html',
-  'seconds',
-  'timeMs',
-  'signal',
-  'failOnWarning',
-  'onProgress',
-] as const
+const sharedNames = ['setup', 'teardown', 'harmless', 'replay', 'html', 'timeMs', 'signal', 'failOnWarning', 'onProgress'] as const
 
 /** The options of `checkRaces` for an object whose operations are listed. */
 export interface RaceOperationsOptions<App, Entries> extends Pick<RaceOptions<App, never>, (typeof sharedNames)[number]> {
@@ -122,9 +111,8 @@ export function resolveOperationsOptions(given: GivenOperationsOptions, origins:
   validateOptions('checkRaces', given, { ...raceOptionRules, ...rules })
   const { operations, reference, seed = 1, ...options } = copyOptions(given, rules)
   validateOptions('checkRaces', options.results ?? {}, pick(resultRules, 'conflict'), badOption, 'results')
-  requireLimit('timeMs', options.timeMs, { name: 'seconds', value: options.seconds, unit: 1000 }, fail)
   if (typeof options.setup !== 'function') fail('setup must be a function that resets all state and returns a new object')
-  if (options.schedules === Number.POSITIVE_INFINITY && (options.timeMs ?? options.seconds ?? options.signal) === undefined)
+  if (options.schedules === Number.POSITIVE_INFINITY && (options.timeMs ?? options.signal) === undefined)
     fail('there are infinitely many scenarios, so schedules: Infinity needs timeMs')
   const entries = Object.entries(operations)
   if (entries.length > maxOperations)

@@ -115,7 +115,7 @@ class OperationsSearch {
     this.#generator = new ScenarioGenerator(plan, this.#profile)
     this.#findings = new FindingSet(plan.accept)
     this.#coverage = new OperationsCoverage(plan)
-    this.#deadlineMs = elapsedMs() + (plan.timeMs ?? 1000 * (plan.seconds ?? Number.POSITIVE_INFINITY))
+    this.#deadlineMs = elapsedMs() + (plan.timeMs ?? Number.POSITIVE_INFINITY)
   }
 
   async run(

@@ -187,7 +187,7 @@ export function searchSingleSwitches(
 export function describeRemainder(
   { ordered, all, singleSwitches, events, hasUntriedGuesses }: SearchParts,
   schedules: number,
-  limit: 'schedules' | 'timeMs' | 'seconds',
+  limit: 'schedules' | 'timeMs',
 ): { readonly sentence: string; readonly isNormal: boolean } {
   if (hasUntriedGuesses) return { sentence: describeUntriedStarts(), isNormal: false }
   if (ordered?.isExhausted)

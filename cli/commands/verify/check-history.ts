@@ -3,6 +3,7 @@
 import type { AnyVerdict, TransactionModel, VerifyFileOptions, VerifyTransactionsOptions } from '../../../api/histories.ts'
 import { pick } from '../../../core/collections.ts'
 import { UserError } from '../../../core/errors.ts'
+import type { LimitOptions } from '../../../core/history-options.ts'
 import { launcher } from '../../../core/launcher.ts'
 import { nanosecondsIn } from '../../../histories/formats/time-unit.ts'
 import { describeUnusedOptions } from '../../../histories/reading/history-files.ts'
@@ -86,7 +87,7 @@ function hasTransactions({ path, file, merge }: HistorySource, flags: VerifyFlag
   const [isIsolationLevel, isOperationLevel] = [isolationLevels, levelNames].map((levels) => levels.some((one) => one === level))
   // The level decides only if it belongs to exactly one kind; `causal` belongs to both.
   if (isIsolationLevel !== isOperationLevel) return isIsolationLevel === true
-  const options = { ...pick(flags, ['format', 'map', 'timeUnit', 'renumber']), limits: limitsOf(flags) }
+  const options = { ...pick(flags, ['format', 'map', 'timeUnit', 'renumber']), ...limitsOf(flags) }
   return [{ path, file }, ...merge].some((part) => historyKind(part.path, { ...options, file: part.file }) === 'transactions')
 }
 
@@ -119,7 +120,7 @@ async function checkOperations(
     ...(spec && { spec }),
     ...(skipsMinimizing && { evidence: 'any' }),
     reading: pick(flags, ['fail', 'nil', 'neverWritten', 'deleted']),
-    limits: limitsOf(flags),
+    ...limitsOf(flags),
     levels,
     file,
     merge,
@@ -141,7 +142,7 @@ async function checkTransactions({ path, isBrief: _, ...source }: HistorySource,
   return verifyTransactionsFile(path, {
     ...pick(flags, ['format', 'map', 'ties', 'initial', 'renumber', 'versions', 'neverWritten', 'anomalies']),
     ...(model && { model }),
-    limits: limitsOf(flags),
+    ...limitsOf(flags),
     levels,
     ...source,
   })
@@ -164,17 +165,17 @@ async function checkInvariant({ path, file, merge, onProgress }: HistorySource, 
   )
   const options = pick(flags, ['format', 'map', 'ties', 'independent', 'initial', 'renumber', 'negativeBalances', 'nil'])
   const { verifyWorkloadFile } = await import('../../../histories/verdicts/verify-workload.ts')
-  return verifyWorkloadFile(path, { ...options, ...(model && { model }), limits: limitsOf(flags), file, merge, onProgress })
+  return verifyWorkloadFile(path, { ...options, ...(model && { model }), ...limitsOf(flags), file, merge, onProgress })
 }
 
 function selectLevels<Level extends string>(levels: readonly Level[], name: string): readonly Level[] {
   return name === 'all' ? levels : levels.filter((level) => level === name)
 }
 
-function limitsOf({ time, memory }: VerifyFlags): NonNullable<VerifyFileOptions['limits']> {
+function limitsOf({ time, memory }: VerifyFlags): LimitOptions {
   // The default time limit bounds only the search, so that a file of any size can be read.
-  const reading = time === defaultTimeMs && { readSeconds: Number.POSITIVE_INFINITY }
-  return { seconds: time / 1000, ...reading, ...(memory && { megabytes: memory / 2 ** 20 }) }
+  const reading = time === defaultTimeMs && { limits: { readSeconds: Number.POSITIVE_INFINITY } }
+  return { timeMs: time, ...reading, ...(memory && { memoryBytes: memory }) }
 }
 
 /** Throws if one of the flags is set, because it would otherwise be ignored silently. */

@@ -3,7 +3,7 @@
  * element that a parser needs at once, not by the size of the file.
  */
 import { getHeapStatistics } from 'node:v8'
-import type { Limits } from '../../../core/budget.ts'
+import type { BudgetLimits } from '../../../core/budget.ts'
 import { clock } from '../../../core/clock.ts'
 import { HistoryError } from '../../../core/history-error.ts'
 import { type DecodedChunk, TextFileDecoder } from '../../../io/text-file.ts'
@@ -72,7 +72,7 @@ export class TextSource {
   /** The offset of the newline that ends line `#line`, or the length of the window if it ends later. */
   #lineEnd = 0
 
-  constructor(chunks: Iterable<Uint8Array>, file: string, limits: Limits = {}) {
+  constructor(chunks: Iterable<Uint8Array>, file: string, limits: BudgetLimits = {}) {
     this.file = file
     this.#seconds = limits.readSeconds ?? limits.seconds ?? Number.POSITIVE_INFINITY
     this.#valueBytesMax = Math.max((limits.megabytes ?? Number.POSITIVE_INFINITY) * 2 ** 20, bytesPerCharacter * freeBytes)
