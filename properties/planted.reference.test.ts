@@ -98,7 +98,7 @@ function isStreamed({ spec, isHardToSearch = false }: Workload): boolean {
 /** Returns the verdict quickly, using the stream for about half of the histories. */
 function hastyVerdict(operations: readonly Operation[], workload: Workload, initial: Value): string {
   if (isStreamed(workload) && operations.length % 2 === 0) return streamed(operations, workload, initial)
-  return decisionOn(operations, workload, initial, { ...hasty }).verdict
+  return decisionOn(operations, workload, initial, hasty).verdict
 }
 
 function decisionOn(operations: readonly Operation[], { spec }: Workload, initial: Value, options: VerifyOperationsOptions): Decision {
@@ -130,7 +130,7 @@ function expectProof(
     expectContradiction(core, spec, initial)
     return
   }
-  const matter = findMinimalCore(spec, operations, failing as Operation, initial, new Budget(ample))
+  const matter = findMinimalCore(spec, operations, failing as Operation, initial, new Budget(resolveLimits(ample)))
   if (!matter.isMinimal) return
   expect(matter.core).toContain(failing)
   const position = matter.since?.position ?? Number.NEGATIVE_INFINITY

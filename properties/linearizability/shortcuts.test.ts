@@ -91,7 +91,7 @@ describe('a register with many clients and timeouts', () => {
     ['a custom specification', custom, 5],
   ])('has a conflict of three operations after a late stale read, with %s', { tags: 'slow' }, (_, spec, values) => {
     const history = simulateRegister({ clients: 10, operations: 1000, timeouts: 0.1, values, endsStale: true })
-    expect(verify(history, spec, { ...limits }).decision).toMatchObject({
+    expect(verify(history, spec, limits).decision).toMatchObject({
       verdict: 'violated',
       core: [{ input: -1 }, { input: -2 }, { output: -1 }],
       prefix: history.length,
