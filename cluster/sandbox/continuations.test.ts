@@ -65,8 +65,7 @@ it('keeps a node in the sandbox after a dynamic import', async () => {
   const { intrude, listLeaks } = await createOutside()
   const path = createProject({ 'client.mjs': '' })('client.mjs')
   await expect(observeRuns({ nodes: 1, start: () => import(path).then(intrude) })).rejects.toThrow()
-  // Once the module is cached, the node continues within its event, where synchronous file calls are real.
-  expect(await listLeaks()).toMatchObject({ connections: 0 })
+  expect(await listLeaks()).toEqual(noLeaks)
 })
 
 it.each(['after its check', 'during another check'])('keeps a node in the sandbox if the test resumes it %s', async (when) => {
@@ -83,13 +82,4 @@ it('rejects a check whose node is resumed by the test', async () => {
   let resume: (() => void) | undefined
   const start = () => void new Promise<void>((resolve) => (resume = resolve)).then(() => setTimeout(() => {}, 1))
   await expect(observeRuns({ nodes: 1, start, beforeRun: () => resume?.() })).rejects.toThrow('node 0 waited for something outside')
-})
-
-it.each<[string, (path: string) => unknown]>([
-  ['fs.promises.writeFile', (path) => fs.promises.writeFile(path, '')],
-  ['fs.unlink', (path) => fs.unlink(path, () => {})],
-])('refuses %s before it changes a real file', async (_, change) => {
-  const path = createProject({ data: 'intact' })('data')
-  await expect(observeRuns({ nodes: 1, start: () => change(path) })).rejects.toThrow('a file system call')
-  expect(await fs.promises.readFile(path, 'utf8')).toBe('intact')
 })

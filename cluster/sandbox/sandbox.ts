@@ -12,6 +12,7 @@ import { type RealIoObserver, type RealTimer, watchRealIo } from '../../runtime/
 import { fileCall } from '../../runtime/resource-types.ts'
 import { interceptUncaught } from '../../runtime/uncaught.ts'
 import type { ClusterSimulator, Incarnation } from '../engine/simulator.ts'
+import { guardRealDatabases } from '../sqlite/real-databases.ts'
 import { simulateChannels } from './channels.ts'
 import { currentNode, findCurrentClock, getEnteredNode, runAsNode, setCurrentNode, simulateMethods } from './context.ts'
 import { findCreator, followCallbacks, isStrayCallback, isUnguardedCallback, runAsCreator, suspendUntilCallback } from './continuations.ts'
@@ -116,7 +117,7 @@ export class Sandbox {
     if (hasAsyncHooks) simulateNetwork(patches, this.unbound)
     else patches.onRestore(watchMicrotasks(() => this.refuseUnguardedCallback()))
     this.#selectDispatcher = hasAsyncHooks ? simulateFetch(patches) : () => {}
-    refuseUnsupported(patches, this.warnings, (error) => this.#recordEscape(error))
+    refuseUnsupported(patches, (error) => this.#recordEscape(error))
     this.#watchResources(patches)
     this.#watchFiles(patches)
     catchNodeErrors(patches)
@@ -258,27 +259,37 @@ export class Sandbox {
     )
   }
 
-  /** Lets the nodes of `start` make synchronous calls on real files, with a warning. Programs have their own files. */
+  /** Lets the nodes of `start` read real files synchronously, with a warning, and refuses any change. Programs have their own files. */
   #watchFiles(patches: Patches): void {
-    guardRealFiles(patches, (node, _, isAsynchronous) => {
-      if (!isAsynchronous && !isStrayCallback()) return
-      const error = describeEscape(node, { what: fileCall })
+    const refuse = (error: UserError): never => {
       this.#recordEscape(error)
       throw error
-    })
-    for (const name of ['readFileSync', 'writeFileSync', 'appendFileSync', 'writeSync'] as const) {
-      const original = fs[name]
-      const warn = (_: Incarnation, ...args: unknown[]): unknown => {
-        // `require` reads and caches modules through these functions.
-        if (!isStrayCallback() && !/\.([cm]?[jt]sx?|map)$|node_modules/.test(String(args[0])))
-          this.warnings.add(
-            `A node used real I/O (fs.${name}). Files are shared by all nodes and runs, and no fault affects them; use disk.`,
-          )
-        return Reflect.apply(original, fs, args)
-      }
-      simulateMethods(patches, fs, { [name]: warn })
     }
+    const warn = (what: string): void => {
+      this.warnings.add(`A node used real I/O (${what}). Files are shared by all nodes and runs, and no fault affects them; use disk.`)
+    }
+    guardRealFiles(patches, (node, file, isAsynchronous) =>
+      refuse(isAsynchronous ? describeEscape(node, { what: fileCall }) : describeChange(node, `the real file ${file}`)),
+    )
+    guardRealDatabases(
+      patches,
+      (node, database) => refuse(describeChange(node, database)),
+      () => warn('node:sqlite'),
+    )
+    const { readFileSync } = fs
+    simulateMethods(patches, fs, {
+      readFileSync: (_, ...args: unknown[]) => {
+        // `require` reads modules through this function.
+        if (!isStrayCallback() && !/\.([cm]?[jt]sx?|map)$|node_modules/.test(String(args[0]))) warn('fs.readFileSync')
+        return Reflect.apply(readFileSync, fs, args)
+      },
+    })
   }
+}
+
+function describeChange(node: Incarnation, what: string): UserError {
+  const remedy = 'run the nodes as programs, each of which has its own files, or use disk'
+  return new UserError('impure', `checkCluster: ${nameOf(node)} was stopped from changing ${what}; ${remedy}`)
 }
 
 /** Turns the uncaught errors of nodes into violations, before the test runner's listeners see them. */

@@ -10,7 +10,6 @@ import { fillRecord } from '../../core/groups.ts'
 import { findPackageName, isForeignFile, listCallerFiles, listCallSites } from '../../runtime/caller-files.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import type { Incarnation } from '../engine/simulator.ts'
-import { loadSqlite } from '../sqlite/native.ts'
 import { simulateMethods } from './context.ts'
 import { simulateConstructor } from './node-resources.ts'
 
@@ -76,7 +75,7 @@ export function describeEscape({ simulator, id }: Incarnation, { what, className
 }
 
 /** @param onEscape receives each error before it is thrown to the node, which may catch it */
-export function refuseUnsupported(patches: Patches, warnings: Set<string>, onEscape: (error: UserError) => void): void {
+export function refuseUnsupported(patches: Patches, onEscape: (error: UserError) => void): void {
   const refuse = (node: Incarnation, io: RealIo): never => {
     const error = describeEscape(node, io)
     onEscape(error)
@@ -110,14 +109,4 @@ export function refuseUnsupported(patches: Patches, warnings: Set<string>, onEsc
       refuse(node, { ...tlsConnection, what: `a TLS connection${first?.host ? ` to ${first.host}` : ''}` }),
   })
   refuseMethods(http2, ['connect'], http2Session)
-  const sqlite = loadSqlite()
-  if (sqlite !== undefined)
-    simulateConstructor(patches, sqlite, 'DatabaseSync', (node, args, construct) => {
-      // The databases of programs are simulated.
-      if (node.simulator.roles === undefined && !/^$|:memory:|mode=memory/.test(String(args[0])))
-        warnings.add(
-          'A node used real I/O (node:sqlite). Its file is shared by all nodes and runs, and no fault affects it; use disk or programs.',
-        )
-      return construct(args)
-    })
 }

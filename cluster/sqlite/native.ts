@@ -28,6 +28,7 @@ export interface Database {
 
 export interface Sqlite {
   DatabaseSync: { new (location: string, options?: object): Database; readonly prototype: Database }
+  StatementSync: { readonly prototype: Statement }
 }
 
 /** Returns `node:sqlite`, if Node has it, without the warning that it is experimental. */

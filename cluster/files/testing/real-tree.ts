@@ -3,6 +3,7 @@ import fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect } from 'vitest'
+import { observeRuns } from '../../testing/check.ts'
 import { listResults } from './lives.ts'
 
 let root: string
@@ -51,4 +52,16 @@ export async function expectRealBehaviour(script: () => unknown): Promise<void> 
   expect(readTree()).toEqual(before)
   expect(result).toEqual([await script(), readTree()])
   expect(restarted).toEqual(readTree())
+}
+
+/** Expects that a node of `start` which makes a change is refused, although it catches the error, and that the files stay as they are. */
+export async function expectRefusal(change: () => unknown, message: RegExp): Promise<void> {
+  const before = readTree()
+  const start = async (): Promise<void> => {
+    try {
+      await change()
+    } catch {}
+  }
+  await expect(observeRuns({ nodes: 1, start })).rejects.toThrow(message)
+  expect(readTree()).toEqual(before)
 }

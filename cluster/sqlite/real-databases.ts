@@ -1,0 +1,73 @@
+/** Keeps the nodes of `start` from changing real files through `node:sqlite`, which bypasses `node:fs`. Programs have their own databases. */
+import type { AnyFunction, Patches } from '../../runtime/patches.ts'
+import type { Incarnation } from '../engine/simulator.ts'
+import { currentNode } from '../sandbox/context.ts'
+import { simulateConstructor } from '../sandbox/node-resources.ts'
+import { type Database, loadSqlite, type Statement } from './native.ts'
+
+const commentsAndQuotes = /--.*|\/\*[\s\S]*?\*\/|'[^']*'|"[^"]*"|`[^`]*`/g
+const writingSql =
+  /\b(insert|update|delete|replace\s+into|create|drop|alter|vacuum|reindex|analyze)\b|\b(journal_mode|user_version|application_id)\s*[=(]/i
+/** Matches the statements that create a file from any connection. */
+const creatingSql = /\battach\b(?!\s+(database\s+)?:memory:)|\bvacuum\b[^;]*\binto\b/i
+
+/**
+ * @param refuse throws, and gets a noun phrase for the database
+ * @param onRead is called when a node opens a file for reading
+ */
+export function guardRealDatabases(patches: Patches, refuse: (node: Incarnation, database: string) => never, onRead: () => void): void {
+  const sqlite = loadSqlite()
+  if (sqlite === undefined) return
+  const { prototype } = sqlite.DatabaseSync
+  const { prepare } = prototype
+  /** The connection of each statement that was prepared during the check. Node does not reveal that of any other. */
+  const connections = new WeakMap<Statement, Database>()
+
+  const refuseIfFile = (node: Incarnation, database: Database | undefined): void => {
+    if (database === undefined) refuse(node, 'a SQLite database through a statement that was prepared before the check')
+    // The third column is the path, which is empty for a database in memory.
+    const path = prepare
+      .call(database, 'pragma database_list')
+      .all()
+      .map((row) => Object.values(row)[2])
+      .find(Boolean)
+    if (path !== undefined) refuse(node, `the SQLite database ${path}`)
+  }
+  const checkSql = (node: Incarnation, database: Database | undefined, sql: unknown): void => {
+    const words = String(sql).replace(commentsAndQuotes, (text) => (/^'(:memory:)?'$/.test(text) ? ' :memory: ' : ' '))
+    if (creatingSql.test(words)) refuse(node, 'the SQLite database of an ATTACH or a VACUUM INTO')
+    if (writingSql.test(words)) refuseIfFile(node, database)
+  }
+  const guard = <Target extends object>(target: Target, name: string, check: (node: Incarnation, self: Target, first: unknown) => void) => {
+    const apply = (original: AnyFunction, self: Target, args: unknown[]): unknown => {
+      const node = currentNode()
+      if (node !== undefined && node.simulator.roles === undefined) check(node, self, args[0])
+      return Reflect.apply(original, self, args)
+    }
+    if (name in target) patches.replace(target as Record<string, AnyFunction>, name, (original) => new Proxy(original, { apply }))
+  }
+
+  patches.replace(prototype, 'prepare', () => {
+    return function recordConnection(this: Database, ...args: Parameters<Database['prepare']>): Statement {
+      const statement = prepare.apply(this, args)
+      connections.set(statement, this)
+      return statement
+    }
+  })
+  for (const name of ['run', 'get', 'all', 'iterate'])
+    guard(sqlite.StatementSync.prototype, name, (node, statement) => {
+      // A statement of `refuseIfFile` has no connection either, but does not write.
+      checkSql(node, connections.get(statement), statement.sourceSQL)
+    })
+  guard(prototype, 'exec', checkSql)
+  for (const name of ['applyChangeset', 'createTagStore']) guard(prototype, name, refuseIfFile)
+  guard(sqlite, 'backup', (node) => refuse(node, 'the SQLite database of a backup'))
+  simulateConstructor(patches, sqlite, 'DatabaseSync', (node, args, construct) => {
+    const location = String(args[0])
+    if (node.simulator.roles !== undefined || /^$|:memory:|mode=memory/.test(location)) return construct(args)
+    if (!Object(args[1]).readOnly && !/^file:.*[?&]mode=ro\b/.test(location))
+      refuse(node, `the SQLite database ${location}, which it opened without readOnly`)
+    onRead()
+    return construct(args)
+  })
+}
