@@ -1,156 +1,149 @@
 /**
- * Gives each schedule a temporary copy of the working directory and the program's directory, so that files written in one run are not seen
- * by the next. Large and hidden entries are symlinked instead of copied. So is everything around the copied directories, because programs
- * load paths such as `../library`. The temporary home directory links only to the hidden entries of the real one (tools and settings).
+ * Gives each schedule a temporary copy of the user's project and a new home directory, so that its nodes neither change the originals nor
+ * see the files of another schedule. A copy is reused, after the files that a schedule has changed are restored.
  */
 import {
   constants,
   copyFileSync,
-  type Dirent,
+  existsSync,
+  lstatSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
   realpathSync,
+  rmSync,
   statSync,
   symlinkSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs'
-import { rm } from 'node:fs/promises'
 import { homedir, tmpdir } from 'node:os'
-import { dirname, join, relative } from 'node:path'
+import { dirname, join } from 'node:path'
 import type { ProcessReaper } from '../io/reaper.ts'
+import { type CopyPlan, planCopy, temporaryPrefix } from './copy-plan.ts'
 import type { NodeProgram } from './node-process.ts'
 import { pythonSiteCustomize } from './patient-python.ts'
 
-/**
- * Entries above these limits are symlinked: the bytes of a file, the entries of one subdirectory, and the entries of all subdirectories.
- */
-const copyLimits = { bytes: 1_000_000, entries: 100, all: 1000 } as const
-
-interface Entry {
-  readonly path: string
-  readonly as: 'folder' | 'copy' | 'link'
-}
+/** The entries of the user's home directory in which interpreters and their version managers look for themselves and their packages. */
+const homeTools: readonly string[] = [
+  ...['.asdf', '.asdfrc', '.tool-versions', '.config/mise', '.local/share/mise', '.local/state/mise', '.nix-profile', '.local/bin'],
+  ...['.nvm', '.nodenv', '.volta', '.npm', '.node_modules', '.local/share/fnm', '.local/share/pnpm', '.bun', '.deno', '.cache/deno'],
+  ...['.pyenv', '.conda', '.virtualenvs', '.local/lib', '.local/share/uv', '.local/share/virtualenvs', '.cache/uv', '.cache/pypoetry'],
+  ...['.rbenv', '.rvm', '.rubies', '.gem', '.bundle', '.local/share/gem'],
+  ...['.sdkman', '.jenv', '.m2', '.gradle', '.ivy2', '.sbt', '.lein', '.clojure', '.deps.clj', '.gitlibs', '.jbang'],
+  ...['.cargo', '.rustup', '.config/go', '.cache/go-build', '.dotnet', '.nuget', '.ghcup', '.cabal', '.stack', '.opam', '.mix', '.hex'],
+  ...['.julia', '.juliaup', '.luarocks', '.pub-cache'],
+]
 
 export class FreshFolders {
   readonly #program: NodeProgram
-  readonly #root = realpathSync(mkdtempSync(join(tmpdir(), 'counterpoint-maelstrom-')))
-  readonly #python = join(this.#root, 'python')
-  /** The root of the copy: the closest common ancestor of the working directory and the program's directory. */
-  readonly #original: string
-  readonly #entries: readonly Entry[]
-  #count = 0
+  readonly #plan: CopyPlan
+  readonly #root: string
+  /** Each copy, by its folder, which stands for the root of the file system. */
+  readonly #copies: Map<string, ProjectCopy> = new Map()
+  /** The folders of the copies that no schedule is using. */
+  readonly #idle: string[] = []
 
-  /** @param guard deletes the temporary directory when it ends */
+  /**
+   * @param guard deletes the temporary directory when it ends
+   * @throws UserError `bad-option` if the project is too large to copy
+   */
   constructor(program: NodeProgram, guard: ProcessReaper) {
-    guard.register('folder', this.#root)
-    const roots = [program.folder, dirname(program.source ?? join(program.folder, 'none'))] as const
+    const { folder, source } = program
     this.#program = program
-    this.#original = [roots[0], ...foldersAbove(roots[0])].find((folder) => isWithin(roots[1], folder)) as string
-    this.#entries = planCopy(this.#original, roots)
+    this.#plan = planCopy(source === undefined ? [folder] : [folder, dirname(source)])
+    this.#root = realpathSync(mkdtempSync(join(tmpdir(), temporaryPrefix)))
+    guard.register('folder', this.#root)
     // Node searches upwards for a package.json to determine the module type. Stop it from finding one above the temporary directory.
     writeFileSync(join(this.#root, 'package.json'), '{}')
-    mkdirSync(this.#python)
-    writeFileSync(join(this.#python, 'sitecustomize.py'), pythonSiteCustomize)
-    this.#mirrorAncestors()
+    mkdirSync(join(this.#root, 'python'))
+    writeFileSync(join(this.#root, 'python', 'sitecustomize.py'), pythonSiteCustomize)
   }
 
-  /** Creates the directories for one schedule, and returns the program with its paths redirected to them. */
+  /** Prepares the directories for one schedule, and returns the program with its paths redirected to them. */
   make(): NodeProgram {
-    const number = ++this.#count
-    const home = join(this.#root, `home-${number}`)
-    mkdirSync(home)
-    for (const { name } of entriesOf(homedir())) if (name.startsWith('.')) symlinkSync(join(homedir(), name), join(home, name))
-    const copy = this.#mirrorPath(`${this.#original}.counterpoint-${number}`)
-    const inCopy = (path: string): string => join(copy, relative(this.#original, path))
-    for (const { path, as } of this.#entries) createEntry(path, inCopy(path), as)
-    const { command, args, folder, source } = this.#program
-    const redirect = (text: string): string => (text === source ? inCopy(text) : text)
+    const mirror = this.#idle.pop() ?? join(this.#root, `copy-${this.#copies.size}`)
+    const copy = this.#copies.get(mirror) ?? new ProjectCopy(this.#plan, mirror)
+    this.#copies.set(mirror, copy)
+    copy.restore()
+    const { args, folder } = this.#program
     return {
       ...this.#program,
-      command,
-      args: args.map(redirect),
-      folder: inCopy(folder),
-      home,
-      python: this.#python,
-      copy: { of: this.#original, at: copy },
+      args: args.map((arg) => ((this.#plan.get(arg) ?? 'original') === 'original' || arg === '/' ? arg : join(mirror, arg))),
+      folder: join(mirror, folder),
+      home: createHome(`${mirror}-home`),
+      python: join(this.#root, 'python'),
+      mirror,
     }
   }
 
-  /** Deletes a schedule's directories in the background. */
-  remove({ home, copy }: NodeProgram): void {
-    // Ignore errors: a node's child process may still be writing, and the whole temporary directory is deleted at the end.
-    for (const folder of [home, copy?.at]) if (folder !== undefined) rm(folder, { recursive: true, force: true }).catch(() => {})
-  }
-
-  /** Mirrors the ancestors of the copied directory, with symlinks to all their other entries. */
-  #mirrorAncestors(): void {
-    const above = foldersAbove(this.#original)
-    mkdirSync(this.#mirrorPath(dirname(this.#original)), { recursive: true })
-    for (const path of above.flatMap((folder) => entriesOf(folder).map(({ name }) => join(folder, name))))
-      if (!above.includes(path)) symlinkSync(path, this.#mirrorPath(path))
-  }
-
-  /** Maps an absolute path into the mirrored tree. */
-  #mirrorPath(path: string): string {
-    return join(this.#root, 'root', path)
+  /** Frees the directories of a schedule whose nodes have ended. */
+  release({ mirror }: NodeProgram): void {
+    if (mirror !== undefined) this.#idle.push(mirror)
   }
 }
 
-/**
- * Plans the copy of a directory.
- * @param roots the directories whose files are copied regardless of their number. In their ancestors, all other entries are symlinked.
- */
-function planCopy(folder: string, roots: readonly string[]): readonly Entry[] {
-  const isRoot = roots.includes(folder)
-  const isAbove = !isRoot && roots.some((root) => isWithin(root, folder))
-  const entries: Entry[] = [{ path: folder, as: 'folder' }]
-  for (const entry of entriesOf(folder)) {
-    const path = join(folder, entry.name)
-    if (roots.some((root) => isWithin(root, path))) entries.push(...planCopy(path, roots))
-    else if (isAbove || entry.name.startsWith('.') || (entry.isDirectory() && entries.length > copyLimits.all))
-      entries.push({ path, as: 'link' })
-    else if (entry.isDirectory()) entries.push(...planCopy(path, roots))
-    else entries.push({ path, as: entry.isFile() && sizeOf(path) <= copyLimits.bytes ? 'copy' : 'link' })
-    if (!isRoot && !isAbove && entries.length > copyLimits.entries) return [{ path: folder, as: 'link' }]
-  }
-  return entries
-}
+class ProjectCopy {
+  readonly #plan: CopyPlan
+  readonly #mirror: string
+  /** The version of each entry when it was created, by the path of its original. */
+  readonly #versions: Map<string, string> = new Map()
 
-function createEntry(path: string, to: string, as: Entry['as']): void {
-  if (as === 'folder') {
-    mkdirSync(to)
-    return
+  constructor(plan: CopyPlan, mirror: string) {
+    this.#plan = plan
+    this.#mirror = mirror
   }
-  if (as === 'copy') {
-    try {
-      copyFileSync(path, to, constants.COPYFILE_FICLONE)
-      return
-    } catch {
-      // The file is unreadable or was just deleted. With a symlink, the program gets the error only if it uses the file.
+
+  /** Deletes the entries that the plan lacks, and creates those that are missing or have changed. */
+  restore(): void {
+    // A folder sorts before its entries.
+    for (const path of [...this.#plan.keys()].sort()) {
+      const copy = join(this.#mirror, path)
+      if (readVersion(copy) !== this.#versions.get(path)) {
+        removeTree(copy)
+        this.#create(path, copy)
+        this.#versions.set(path, readVersion(copy))
+      } else if (this.#plan.get(path) === 'folder')
+        for (const name of readdirSync(copy)) if (!this.#plan.has(join(path, name))) removeTree(join(copy, name))
     }
   }
-  symlinkSync(path, to)
-}
 
-function isWithin(path: string, folder: string): boolean {
-  return path === folder || path.startsWith(join(folder, '/'))
-}
-
-function foldersAbove(path: string): readonly string[] {
-  const above = dirname(path)
-  return above === path ? [] : [above, ...foldersAbove(above)]
-}
-
-function sizeOf(file: string): number {
-  return statSync(file, { throwIfNoEntry: false })?.size ?? 0
-}
-
-/** Lists a directory, or returns nothing if it is missing or unreadable. */
-function entriesOf(folder: string): readonly Dirent[] {
-  try {
-    return readdirSync(folder, { withFileTypes: true })
-  } catch {
-    return []
+  #create(path: string, copy: string): void {
+    const entry = this.#plan.get(path)
+    if (entry === 'folder') mkdirSync(copy)
+    else if (entry !== 'file') symlinkSync(typeof entry === 'object' ? join(this.#mirror, entry.target) : path, copy)
+    else {
+      try {
+        const { atime, mtime } = statSync(path)
+        copyFileSync(path, copy, constants.COPYFILE_FICLONE)
+        // Build tools compare these times. The earlier time also reveals a write on a file system with a coarse clock.
+        utimesSync(copy, atime, mtime)
+      } catch (error) {
+        // If the original is unreadable or has just been deleted, a node gets an error only if it uses the file.
+        if (!['EACCES', 'EPERM', 'ENOENT'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error
+      }
+    }
   }
+}
+
+/** Returns text that changes whenever an entry is replaced or written. It ignores the contents of a folder. */
+function readVersion(path: string): string {
+  const stats = lstatSync(path, { throwIfNoEntry: false })
+  if (stats === undefined) return 'missing'
+  return (stats.isDirectory() ? [stats.mode] : [stats.mode, stats.ino, stats.size, stats.mtimeMs, stats.ctimeMs]).join()
+}
+
+function createHome(home: string): string {
+  removeTree(home)
+  mkdirSync(home)
+  for (const name of homeTools.filter((tool) => existsSync(join(homedir(), tool)))) {
+    mkdirSync(dirname(join(home, name)), { recursive: true })
+    symlinkSync(join(homedir(), name), join(home, name))
+  }
+  return home
+}
+
+/** Deletes a file or a folder without following links. It retries, because a child process of a node may still be writing. */
+function removeTree(path: string): void {
+  rmSync(path, { recursive: true, force: true, maxRetries: 3 })
 }

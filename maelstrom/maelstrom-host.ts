@@ -84,7 +84,7 @@ export class MaelstromHost implements NodeHost {
 
   async endRun(): Promise<void> {
     await Promise.all(this.#run.processes.map((process) => process.kill()))
-    this.#folders.remove(this.#run.program)
+    this.#folders.release(this.#run.program)
     this.#run = this.#createRun()
   }
 

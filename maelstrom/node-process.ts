@@ -19,8 +19,8 @@ export interface NodeProgram {
   readonly home?: string
   /** A directory to prepend to `PYTHONPATH`. */
   readonly python?: string
-  /** The user's directory and its temporary copy, used to translate paths in error messages. */
-  readonly copy?: { readonly of: string; readonly at: string }
+  /** The temporary directory that stands for the root of the file system. Error messages omit it, and so name the user's files. */
+  readonly mirror?: string
   /**
    * The clock on which the node runs. `virtual` means that time advances only on request and random numbers are seeded. It works only for
    * Node.js programs.
@@ -137,8 +137,8 @@ export class NodeProcess implements SimulatedNode {
     const lines = this.#stderrTail.trim().split('\n')
     const lastError =
       lines.findLast((line) => /^\w*(Error|Exception)\b.*:|: .*\([\w:]*(Error|Exception)\)$/.test(line)) ?? lines.at(-1) ?? ''
-    const { copy } = this.#program
-    const why = copy === undefined ? lastError : lastError.replaceAll(copy.at, copy.of)
+    const { mirror } = this.#program
+    const why = mirror === undefined ? lastError : lastError.replaceAll(mirror, '')
     return new NodeFault(this.id, 'ended', `${this.id} ${this.#exitReason}${why === '' ? '' : `: ${why.trim()}`}`)
   }
 
