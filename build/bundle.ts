@@ -49,9 +49,7 @@ const inlined = [
   'import-meta-resolve',
   '@exodus/bytes/encoding-lite.js',
   'http-parser-js',
-  'string-width',
-  'which',
-  'write-file-atomic',
+  'fast-string-truncated-width',
 ]
 /**
  * The module through which lodash is loaded. Node scans a CommonJS file for named exports if an ES module imports it. For lodash, that

@@ -102,9 +102,7 @@ const isInstalled = (name: string, file: string): boolean =>
     'memfs',
     '@exodus/bytes',
     'http-parser-js',
-    'string-width',
-    'which',
-    'write-file-atomic',
+    'fast-string-truncated-width',
   ].includes(name) ||
   (name in manifest.devDependencies && file.startsWith('reports/html/page/')) ||
   (name in (manifest.peerDependencies ?? {}) && /^(api|traces)$/.test(dirname(file)) && file.includes(`/${name}`))

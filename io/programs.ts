@@ -1,14 +1,15 @@
 /** Locates server executables, and chooses the user to run them as. */
-import { accessSync, constants, readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
+import which from 'which'
 
 /**
  * Returns the path of an executable in PATH or else in `folders`, or `null` if there is none.
  * @param accept selects among executables with the same name
  */
 export function findProgram(name: string, folders: readonly string[] = [], accept = (_file: string) => true): string | null {
-  const all = [...(process.env['PATH'] ?? '').split(delimiter), ...folders].filter((folder) => folder !== '')
-  return all.map((folder) => join(folder, name)).find((file) => isExecutable(file) && accept(file)) ?? null
+  const path = [process.env['PATH'] || [], folders].flat().join(delimiter)
+  return which.sync(name, { path, all: true, nothrow: true })?.find(accept) ?? null
 }
 
 /** Returns the path of a server's executable in PATH, in `folders` or in a Homebrew formula, or `null` if there is none. */
@@ -56,15 +57,6 @@ export function findUnprivilegedUser(...names: readonly string[]): RunAsUser | n
     if (uid !== undefined && gid !== undefined) return { uid: Number(uid), gid: Number(gid) }
   }
   return null
-}
-
-function isExecutable(file: string): boolean {
-  try {
-    accessSync(file, constants.X_OK)
-    return true
-  } catch {
-    return false
-  }
 }
 
 /** The user and group to run a server as. */

@@ -14,7 +14,7 @@ const files: readonly (readonly [string, Buffer])[] = [
 
 function decodeInChunks(bytes: Uint8Array, at: number): string {
   const decoder = new TextFileDecoder()
-  return [bytes.subarray(0, at), bytes.subarray(at), undefined].map((piece) => decoder.decode(piece).text).join('')
+  return [bytes.subarray(0, at), bytes.subarray(at), undefined].map((piece) => decoder.decode(piece)).join('')
 }
 
 describe('a text file', () => {
@@ -34,6 +34,6 @@ describe('a text file', () => {
 
   it('is rejected if its bytes are invalid in its encoding', () => {
     expect(() => decodeText(Uint8Array.of(0x61, 0xe9))).toThrow(TypeError)
-    expect(new TextFileDecoder().decode(Uint8Array.of(0x61, 0x62, 0xe9, 0x20))).toEqual({ text: 'ab', isWhole: false })
+    expect(() => new TextFileDecoder().decode(Uint8Array.of(0x61, 0x62, 0xe9, 0x20))).toThrow(TypeError)
   })
 })

@@ -1,7 +1,8 @@
+import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest'
 import { streamFileAtomically } from './whole-file.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-whole-file-'))
@@ -35,4 +36,16 @@ describe('streamFileAtomically', () => {
     expect(readdirSync(folder)).toEqual(['file'])
     expect(readFileSync(path, 'utf8')).toBe('old')
   })
+})
+
+it('writeFileAtomically keeps the old file if only a part of the text fits', { tags: 'slow' }, () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'counterpoint-whole-file-'))
+  onTestFinished(() => rmSync(cwd, { recursive: true }))
+  const path = join(cwd, 'file')
+  writeFileSync(path, 'old')
+  const script = `import { writeFileAtomically } from './whole-file.ts'; writeFileAtomically(process.argv[1], 'x'.repeat(4 << 20))`
+  const node = [process.execPath, '--import', 'tsx', '--input-type=module', '--eval', script, path]
+  const { stderr } = spawnSync('sh', ['-c', 'ulimit -f 2048 && exec "$@"', 'sh', ...node], { cwd: import.meta.dirname, encoding: 'utf8' })
+  expect(stderr).toContain('EFBIG')
+  expect([readdirSync(cwd), readFileSync(path, 'utf8')]).toEqual([['file'], 'old'])
 })

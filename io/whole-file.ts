@@ -1,28 +1,24 @@
 import { randomUUID } from 'node:crypto'
-import { chmodSync, closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { basename, dirname, join } from 'node:path'
 
+/** Loads a library on first use. Most commands import this file, but write nothing. */
+const load = createRequire(import.meta.url)
+
 /**
- * Writes a file through a temporary file and a rename, so that readers never see partial contents. No temporary file is left behind after
- * an error, SIGINT, SIGTERM or SIGHUP.
+ * Writes a file through a temporary file and a rename, so that readers never see partial contents. An existing file keeps its permissions
+ * and any symbolic link to it. No temporary file is left behind after an error or a signal.
  * @param flush makes the write durable: a power failure leaves the old file or the new one, and the new one once this function has returned
- * @param mode the exact permissions of the file, whatever the umask
  */
-export function writeFileAtomically(
-  path: string,
-  text: string | Uint8Array,
-  { flush = false, mode }: { readonly flush?: boolean; readonly mode?: number } = {},
-): void {
-  const temporary = temporaryPathFor(path)
-  delaySignals()
-  try {
-    writeFileSync(temporary, text, { flush })
-    if (mode !== undefined) chmodSync(temporary, mode)
-    renameSync(temporary, path)
-  } catch (error) {
-    rmSync(temporary, { force: true })
-    throw error
-  }
+export function writeFileAtomically(path: string, text: string | Uint8Array, { flush = false }: { readonly flush?: boolean } = {}): void {
+  const { sync: replaceFile } = load('write-file-atomic') as typeof import('write-file-atomic')
+  // The library catches signals only while it writes, and would drop one that the event loop has not seen by then. The first of these two
+  // turns may end before the loop polls for signals.
+  const stopCatching = (load('signal-exit') as typeof import('signal-exit')).onExit(() => {})
+  setImmediate(() => setImmediate(stopCatching))
+  // The library's own write ignores a short count, so on a full disk it would replace the file with a part of the text.
+  replaceFile(path, '', { fsync: flush, tmpfileCreated: (temporary) => writeFileSync(temporary, text) })
   if (flush) syncDirectory(dirname(path))
 }
 
@@ -34,7 +30,7 @@ export async function streamFileAtomically<T>(
   path: string,
   produce: (write: (text: string) => void) => Promise<T | null>,
 ): Promise<T | null> {
-  const temporary = temporaryPathFor(path)
+  const temporary = join(dirname(path), `.${basename(path)}.${randomUUID()}.tmp`)
   const removeTemporary = (): void => rmSync(temporary, { force: true })
   const fd = openSync(temporary, 'wx')
   process.on('exit', removeTemporary)
@@ -62,10 +58,6 @@ export async function streamFileAtomically<T>(
 /** The number of characters that are collected for one write. */
 const bufferLength = 1 << 16
 
-function temporaryPathFor(path: string): string {
-  return join(dirname(path), `.${basename(path)}.${randomUUID()}.tmp`)
-}
-
 /** Flushes a directory to disk. A rename is durable only once its directory has been synced. */
 function syncDirectory(path: string): void {
   // Windows cannot open a directory.
@@ -79,31 +71,4 @@ function syncDirectory(path: string): void {
   } finally {
     closeSync(fd)
   }
-}
-
-const terminationSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
-
-let pendingWrites = 0
-
-/** Catches termination signals until the event loop has polled for them after the synchronous write, then lets them take effect. */
-function delaySignals(): void {
-  if (pendingWrites === 0) for (const signal of terminationSignals) process.on(signal, reraiseSignal)
-  pendingWrites += 1
-  // Wait two turns, since the first may end before the loop polls for signals.
-  setImmediate(() =>
-    setImmediate(() => {
-      pendingWrites -= 1
-      if (pendingWrites === 0) removeHandlers()
-    }),
-  )
-}
-
-/** Sends a delayed signal again so that its default action applies, unless the process has another listener for it. */
-function reraiseSignal(signal: NodeJS.Signals): void {
-  removeHandlers()
-  if (process.listenerCount(signal) === 0) process.kill(process.pid, signal)
-}
-
-function removeHandlers(): void {
-  for (const signal of terminationSignals) process.off(signal, reraiseSignal)
 }

@@ -76,5 +76,5 @@ export function isDeclaredModule(file: string): boolean {
 }
 
 export function readText(file: string): string {
-  return readFileSync(file, 'utf8').replace(/^\uFEFF/, '')
+  return new TextDecoder().decode(readFileSync(file))
 }

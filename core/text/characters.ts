@@ -1,4 +1,6 @@
 /** Display width and escaping of characters. The HTML pages also use this file, so it must not import anything from Node. */
+import measureText from 'fast-string-truncated-width'
+import { firstWhere } from '../bisect.ts'
 
 /** Unicode FIRST STRONG ISOLATE. Text between it and `endIsolate` cannot affect the direction of its surroundings. */
 export const isolate = '\u2068'
@@ -9,34 +11,25 @@ export function escapeInvisible(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (character) => `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`)
 }
 
+/** A control character takes at least one column, because it is escaped before it is printed. */
+const widths = { controlWidth: 1, tabWidth: 1 }
+
+/** The most UTF-16 code units that one column shows. The longest emoji have 15, in two columns. */
+const unitsPerColumnMax = 8
+
 /** Returns the width of a string in terminal columns. */
 export function textWidth(text: string): number {
-  let columns = 0
-  for (const character of text) columns += columnsOf(character)
-  return columns
+  return measureText(text.replaceAll(isolate, '').replaceAll(endIsolate, ''), {}, widths).width
+}
+
+/** Returns the longest prefix that fits in `max` columns. */
+export function takeColumns(text: string, max: number): string {
+  const characters = Array.from(text.slice(0, unitsPerColumnMax * Math.max(0, max)))
+  const joinFirst = (count: number): string => characters.slice(0, count).join('')
+  return joinFirst(firstWhere(0, characters.length, (index) => textWidth(joinFirst(index + 1)) > max))
 }
 
 /** Truncates a string to `max` columns, ending with an ellipsis if it was too wide. */
 export function clip(text: string, max: number): string {
-  if (textWidth(text) <= max) return text
-  let prefix = ''
-  let columns = 0
-  for (const character of text) {
-    columns += columnsOf(character)
-    if (columns > max - 1) break
-    prefix += character
-  }
-  return `${prefix}…`
-}
-
-// East Asian wide characters and emoji, which take two columns.
-const wide =
-  /[\u1100-\u115f\u2e80-\u303e\u3041-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff00-\uff60\uffe0-\uffe6]|\p{Emoji_Presentation}|[\u{20000}-\u{3fffd}]/u
-const combining = /\p{M}/u
-
-export function columnsOf(character: string): number {
-  const code = character.codePointAt(0) ?? 0
-  if (code < 0x300) return 1
-  if (character === isolate || character === endIsolate) return 0
-  return wide.test(character) ? 2 : combining.test(character) ? 0 : 1
+  return textWidth(text) <= max ? text : `${takeColumns(text, max - 1)}…`
 }

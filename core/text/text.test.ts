@@ -11,6 +11,11 @@ describe('text', () => {
     expect(clip('abc', 3)).toBe('abc')
   })
 
+  it('treats a sequence of joined emoji as one wide character', () => {
+    const family = '👨‍👩‍👧‍👦'
+    expect([textWidth(family), clip(family.repeat(3), 5)]).toEqual([2, `${family}${family}…`])
+  })
+
   it('escapes control and bidirectional characters', () => {
     expect(visible('a\x1b[2Jb\u202ec\n\u0085')).toBe('a\\u{1b}[2Jb\\u{202e}c\\u{a}\\u{85}')
   })

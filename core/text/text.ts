@@ -1,7 +1,7 @@
 /** Styled terminal text: spans, word wrapping and rendering. */
 import { styleText } from 'node:util'
 import { launcher } from '../launcher.ts'
-import { columnsOf, endIsolate, escapeInvisible, isolate, textWidth } from './characters.ts'
+import { endIsolate, escapeInvisible, isolate, takeColumns, textWidth } from './characters.ts'
 import { quotedOptionPattern } from './shell-quote.ts'
 
 export { clip, escapeInvisible as visible, textWidth } from './characters.ts'
@@ -96,7 +96,7 @@ export function wrap(text: StyledText, { width, indent = 0, linesMax = Number.PO
       let rest = token
       while (option === undefined && rest.trimEnd() !== '' && columns + textWidth(rest.trimEnd()) > width) {
         // Take at least one character per line, to guarantee progress.
-        const head = prefixWithin(rest, width - columns) || (columns > indent ? '' : (Array.from(rest)[0] ?? ''))
+        const head = takeColumns(rest, width - columns) || (columns > indent ? '' : (Array.from(rest)[0] ?? ''))
         if (head !== '') put(head, style)
         rest = rest.slice(head.length)
         next()
@@ -126,7 +126,7 @@ function limitLines(lines: readonly Span[][], width: number, linesMax: number): 
   const room = width - 2
   let columns = 0
   const shortened = last.flatMap(({ text, style }) => {
-    const piece = columns >= room ? '' : prefixWithin(text, room - columns)
+    const piece = columns >= room ? '' : takeColumns(text, room - columns)
     columns += textWidth(piece)
     return piece === '' ? [] : [span(piece, style)]
   })
@@ -145,16 +145,4 @@ export function trimEnd(line: StyledText): StyledText {
   const text = last.text.trimEnd()
   if (text === last.text && text !== '') return line
   return text === '' ? trimEnd(line.slice(0, -1)) : [...line.slice(0, -1), span(text, last.style)]
-}
-
-/** Returns the longest prefix that fits in `width` columns. */
-function prefixWithin(text: string, width: number): string {
-  let kept = ''
-  let columns = 0
-  for (const character of text) {
-    columns += columnsOf(character)
-    if (columns > width) break
-    kept += character
-  }
-  return kept
 }

@@ -1,4 +1,3 @@
 /** The explorer, an interactive browser view of a model's state space. */
 export { type DriverExplorerOptions, exploreDriver } from './driver-explorer.ts'
-export { openBrowser } from './open-browser.ts'
 export { type ExplorerOptions, type RunningExplorer, startExplorer } from './server.ts'

@@ -1,5 +1,5 @@
 /** Writes a translation into the user's file. */
-import { accessSync, constants, existsSync, readFileSync, realpathSync, statSync } from 'node:fs'
+import { accessSync, constants, existsSync, readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { TextDecoder } from 'node:util'
 import { UserError } from '../../core/errors.ts'
@@ -38,7 +38,7 @@ export function writeTranslation(path: string): boolean {
   try {
     // A rename would also replace a file that is read-only.
     accessSync(path, constants.W_OK)
-    writeFileAtomically(realpathSync(path), encoded, { flush: true, mode: statSync(path).mode })
+    writeFileAtomically(path, encoded, { flush: true })
   } catch (error) {
     throw new UserError('bad-file', `${path}: cannot be written (${(error as Error).message}); check it with --retranslate instead`)
   }

@@ -6,7 +6,7 @@ import { getHeapStatistics } from 'node:v8'
 import type { BudgetLimits } from '../../../core/budget.ts'
 import { clock } from '../../../core/clock.ts'
 import { HistoryError } from '../../../core/history-error.ts'
-import { type DecodedChunk, TextFileDecoder } from '../../../io/text-file.ts'
+import { TextFileDecoder } from '../../../io/text-file.ts'
 import type { HistoryErrorCode } from '../../../properties/index.ts'
 import { elementsMax, ReadLimitReached, valueLengthMax } from './read-limits.ts'
 
@@ -105,10 +105,9 @@ export class TextSource {
     const added: string[] = []
     const wanted = Math.min(rest.length, Math.min(valueLengthMax, this.#valueBytesMax / bytesPerCharacter) - rest.length)
     for (let length = 0; length <= wanted && !this.ended; ) {
-      const { text: piece, isWhole } = this.#decodeNext()
+      const piece = this.#decodeNext() ?? this.#refuseBytes(rest + added.join(''))
       added.push(piece)
       length += piece.length
-      if (!isWhole) this.#refuseBytes(rest + added.join(''))
     }
     this.#setWindow(rest + added.join(''))
   }
@@ -253,16 +252,19 @@ export class TextSource {
   /** Throws the error for invalid bytes. Replacing them instead could make different values equal. */
   #refuseBytes(before: string): never {
     this.#setWindow(before)
-    const encoding = this.#decoder.encoding.slice(0, 6).toUpperCase()
-    this.fail(before.length, `found bytes that are not valid ${encoding}; convert the file to ${encoding}`)
+    this.fail(before.length, 'found bytes that are not valid text at or after this position; convert the file to UTF-8')
   }
 
-  /** Decodes the next piece, up to the first invalid bytes. */
-  #decodeNext(): DecodedChunk {
+  /** Decodes the next piece. Returns null if it has invalid bytes. */
+  #decodeNext(): string | null {
     const { done, value } = this.#pieces.next()
     if (done) this.ended = true
     else this.#bytesRead += value.length
-    return this.#decoder.decode(done ? undefined : value)
+    try {
+      return this.#decoder.decode(done ? undefined : value)
+    } catch {
+      return null
+    }
   }
 }
 
