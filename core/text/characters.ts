@@ -14,12 +14,15 @@ export function escapeInvisible(text: string): string {
 /** A control character takes at least one column, because it is escaped before it is printed. */
 const widths = { controlWidth: 1, tabWidth: 1 }
 
+/** Matches the characters that take no column, but that the library counts: isolates, and a joiner with nothing after it. */
+const widthless = /[\u2068\u2069]|\u200d$/g
+
 /** The most UTF-16 code units that one column shows. The longest emoji have 15, in two columns. */
 const unitsPerColumnMax = 8
 
 /** Returns the width of a string in terminal columns. */
 export function textWidth(text: string): number {
-  return measureText(text.replaceAll(isolate, '').replaceAll(endIsolate, ''), {}, widths).width
+  return measureText(text.replace(widthless, ''), {}, widths).width
 }
 
 /** Returns the longest prefix that fits in `max` columns. */
