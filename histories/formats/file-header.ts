@@ -39,7 +39,7 @@ export function detectSavedFormat(head: string): 'jepsen-edn' | 'jepsen-json' | 
   return /^[\s[]*\{\s*"counterpoint"\s*:\s*"--nil /.test(head) ? 'jepsen-json' : null
 }
 
-/** Formats a header on one line. It starts with `--nil`, which earlier versions look for, and ends with the initial value. */
+/** Formats a header on one line. It starts with `--nil`, by which readers recognize it, and ends with the initial value. */
 export function showHeader({ model, reading, independent }: FileHeader): string {
   const { nil = 'value', fail = {}, neverWritten, deleted, initial } = reading
   const failures = typeof fail === 'string' ? [fail] : Object.entries(fail).map(([f, meaning]) => `${JSON.stringify(f)}=${meaning}`)

@@ -1,4 +1,4 @@
-/** Converts a workload verdict to JSON. Published field names must not change. */
+/** Converts a workload verdict to JSON. The manual lists its field names. */
 import { eventsAt } from '../reading/events-at.ts'
 import { repairsField } from '../reading/repairs.ts'
 import type { WorkloadVerdict } from './verify-workload.ts'
