@@ -18,6 +18,7 @@
  * })
  * @module
  */
+
 import {
   type ClusterOptions,
   type ClusterProgramOptions,
@@ -28,6 +29,7 @@ import {
 import { searchCluster } from '../cluster/search.ts'
 import { enforceFailOnWarning } from '../core/caveats.ts'
 import { withPrintedProgress } from '../core/progress.ts'
+import { requireReplaceable } from '../io/output-file.ts'
 import type { MaelstromNode } from '../maelstrom/maelstrom-host.ts'
 import { listCallerFiles } from '../runtime/caller-files.ts'
 import type { DriverNode } from '../traces/drivers/driver-host.ts'
@@ -58,6 +60,7 @@ export function checkCluster<Node>(options: ClusterOptions<Node>): Promise<Clust
 export async function checkCluster(given: object): Promise<ClusterResult> {
   const options: GivenOptions = { ...given }
   validateClusterOptions(options)
+  if (options.html !== undefined) requireReplaceable(options.html, 'report', `checkCluster: html ${options.html}`)
   const locateStep = options.breakAt === undefined ? undefined : await createStepLocator(options.breakAt)
   const host = await createHost(options, listCallerFiles(checkCluster, 1))
   const searchOptions = options.quiet ? options : withPrintedProgress('checkCluster', options)

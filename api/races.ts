@@ -11,8 +11,7 @@
  * await checkRaces({ setup: () => ({ stock: 2 }), calls: { a: sell, b: sell }, check: (row) => row.stock === 0 })
  * @module
  */
-import { mkdir, writeFile } from 'node:fs/promises'
-import { dirname } from 'node:path'
+import { requireReplaceable, writeOutputFile } from '../io/output-file.ts'
 import { searchForRaces } from '../races/check-races.ts'
 import type { RaceOperationsOptions, RaceOperationsResult } from '../races/operations/options.ts'
 import type { GivenRaceOptions, RaceCalls, RaceOptions, RaceSearchResult } from '../races/options.ts'
@@ -48,7 +47,9 @@ export function checkRaces<App, const Entries>(options: RaceOperationsOptions<Ap
  * })
  */
 export function checkRaces<App, Calls extends RaceCalls<App>>(options: RaceOptions<App, Calls>): Promise<RaceSearchResult>
-export function checkRaces(options: object): Promise<RaceSearchResult> {
+export async function checkRaces(options: object): Promise<RaceSearchResult> {
+  const html = (options as GivenRaceOptions | undefined)?.html
+  if (typeof html === 'string') requireReplaceable(html, 'report', `checkRaces: html ${html}`)
   return searchForRaces(options as GivenRaceOptions, listCallerFiles(checkRaces, 1), saveHtml)
 }
 
@@ -58,6 +59,5 @@ async function saveHtml(path: string, timelines: readonly RaceTimeline[]): Promi
     import('../reports/html/race-report.ts'),
     import('../reports/html/report.ts'),
   ])
-  await mkdir(dirname(path), { recursive: true })
-  await writeFile(path, reportHtml(raceReport(timelines)))
+  writeOutputFile(path, reportHtml(raceReport(timelines)))
 }

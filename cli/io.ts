@@ -1,6 +1,8 @@
 /** The CLI's access to streams, signals and the environment. Tests substitute it to run commands in-process. */
+
 import { isMainThread } from 'node:worker_threads'
 import { clock as timeSource } from '../core/clock.ts'
+import { redact } from '../core/redact.ts'
 import { type InterruptWatch, watchInterrupts } from './interrupt-thread.ts'
 import { addressSpaceLimit } from './jobs/address-space.ts'
 
@@ -13,8 +15,8 @@ export interface Output {
 export interface Io {
   /** Receives the result of the command. */
   readonly stdout: Output
-  /** Receives output files named `-`, if they do not go to `stdout`. */
-  readonly files?: Output
+  /** Standard output without redaction, if that is not `stdout`. See `writeData`. */
+  readonly data?: Output
   /** Progress, hints and errors. */
   readonly stderr: Output
   readonly env: Readonly<Record<string, string | undefined>>
@@ -36,6 +38,20 @@ export const exitStatus = { holds: 0, violated: 1, badInput: 2, inconclusive: 3,
 /** Returns the clock for progress lines and the command's own time limits. */
 export function clock({ now = timeSource.now }: Io): () => number {
   return now
+}
+
+/** Returns an `Io` whose `stdout` and `stderr` print no secrets. */
+export function withRedaction(io: Io, argv: readonly string[]): Io {
+  const driver = argv.filter((argument, i) => argv[i - 1] === '--driver' || argument.startsWith('--driver='))
+  const redacting = (output: Output): Output =>
+    Object.create(output, { write: { value: (text: string) => output.write(redact(text, driver)) } })
+  return { ...io, stdout: redacting(io.stdout), stderr: redacting(io.stderr), data: io.stdout }
+}
+
+/** Prints text that a program will read, such as an output file named `-`. It is not redacted. */
+export function writeData({ data, stdout }: Io, text: string): void {
+  const output = data ?? stdout
+  output.write(text)
 }
 
 const terminationSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const

@@ -7,7 +7,7 @@ import { redact } from '../core/redact.ts'
 import { visible } from '../core/text/text.ts'
 import { commands } from './commands.ts'
 import { formatOverview } from './help.ts'
-import { exitStatus, type Io, printWidth } from './io.ts'
+import { exitStatus, type Io, printWidth, withRedaction } from './io.ts'
 import { packageVersion } from './package.ts'
 
 /**
@@ -17,7 +17,8 @@ import { packageVersion } from './package.ts'
  * @example
  * process.exitCode = await run(['check', 'two-phase-commit', '--json'], processIo())
  */
-export async function run(argv: readonly string[], io: Io): Promise<number> {
+export async function run(argv: readonly string[], baseIo: Io): Promise<number> {
+  const io = withRedaction(baseIo, argv)
   let status: number = exitStatus.holds
   const end = (ended: number): void => {
     status = ended

@@ -1,5 +1,7 @@
 /** Collects, formats and prints the statements that qualify the verdict of a check. */
+
 import type { SharedCheckOptions } from './check-options.ts'
+import { redact } from './redact.ts'
 import { plural } from './text/quantities.ts'
 import { visible } from './text/text.ts'
 
@@ -50,7 +52,7 @@ export function summarize(verdictLines: readonly string[], ...sources: readonly 
 
 /** Prints each caveat on a line of the console, since a test that passes shows no message. */
 export function printCaveats(subject: string, caveats: Caveats): void {
-  for (const line of formatCaveats(caveats)) console.warn(`${subject}: ${line}`)
+  for (const line of formatCaveats(caveats)) console.warn(redact(`${subject}: ${line}`))
 }
 
 type WarningPolicy = Pick<SharedCheckOptions, 'failOnWarning'>
@@ -58,7 +60,7 @@ type WarningPolicy = Pick<SharedCheckOptions, 'failOnWarning'>
 /** Returns the message with which `failOnWarning` fails a check, or `null` if it does not. */
 export function describeWarningFailure(subject: string, { warnings }: Caveats, { failOnWarning }: WarningPolicy): string | null {
   if (!failOnWarning || warnings.length === 0) return null
-  return [`${subject}: ${plural(warnings.length, 'warning')}, and failOnWarning is set`, ...formatCaveats({ warnings })].join('\n')
+  return redact([`${subject}: ${plural(warnings.length, 'warning')}, and failOnWarning is set`, ...formatCaveats({ warnings })].join('\n'))
 }
 
 /**

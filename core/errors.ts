@@ -1,4 +1,5 @@
 import type { HistoryErrorCode } from './history-error.ts'
+import { redact } from './redact.ts'
 
 export type ErrorCode =
   | HistoryErrorCode
@@ -26,7 +27,7 @@ export class UserError extends Error {
   readonly code: ErrorCode
 
   constructor(code: ErrorCode, message: string) {
-    super(message)
+    super(redact(message))
     this.name = 'UserError'
     this.code = code
   }

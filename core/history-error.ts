@@ -1,3 +1,5 @@
+import { redact } from './redact.ts'
+
 /** The kind of mistake that a `HistoryError` reports. */
 export type HistoryErrorCode =
   /** The file is not valid in its detected format. */
@@ -21,7 +23,7 @@ export class HistoryError extends Error {
   readonly event: number | undefined
 
   constructor(code: HistoryErrorCode, message: string, event?: number) {
-    super(message)
+    super(redact(message))
     this.code = code
     this.event = event
   }

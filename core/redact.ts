@@ -18,6 +18,11 @@ const setting = /(?<=^|[\s;&|('"])(?:(?:--?)?([a-z_][\w.-]*)=|--?([a-z][\w.-]*) 
 /** Matches a URL in running text, with any punctuation that follows it. Only its password may contain a double quote. */
 const urlInText = /(?<![a-z0-9+.-])[a-z][a-z0-9+.-]*:\/\/(?:[^\s"/:]*:(?!\d*")[^\s/]*@)?(?:<\w+>|[^\s"<>\p{Cc}])+/giu
 
+/** Matches a value that only stands for a secret: `$NAME` and its variants in other shells, or the `<NAME>` that has replaced it. */
+const reference = /^['"]*(?:\$[A-Z_][A-Z\d_]*|\$\{[\w:]+\}|%[A-Z_]\w{2,}%|<\w+>|)['"]*$/
+
+const minSecretLength = 8
+
 /** The environment of this process. A simulation replaces `process.env` while a node runs, and so do some tests. */
 const realEnvironment = readEnvironment()
 
@@ -51,6 +56,50 @@ export function redactUrl(url: string): string {
  * they contain spaces or quotes, or if it has no scheme. A command line also loses the values of its secret assignments and flags.
  */
 export function redact(text: string, sources: readonly string[] = []): string {
+  return createRedactor(sources)(text)
+}
+
+/**
+ * Returns a replacer for `JSON.stringify` that redacts every string and key.
+ * @param dataFields the fields that programs compute from, whose contents stay as they are
+ */
+export function createRedactingReplacer(dataFields: readonly string[] = []): (this: unknown, key: string, value: unknown) => unknown {
+  const redactString = createRedactor([])
+  const data = new WeakSet<object>()
+  return function (key, value) {
+    const isData = dataFields.includes(key) || data.has(this as object)
+    if (typeof value === 'string') return isData ? value : redactString(value)
+    if (typeof value !== 'object' || value === null) return value
+    if (isData) data.add(value)
+    if (isData || Array.isArray(value) || Object.keys(value).every((name) => redactString(name) === name)) return value
+    return Object.fromEntries(Object.entries(value).map(([name, member]) => [redactString(name), member]))
+  }
+}
+
+/**
+ * Splits an argument of a printed command at the values of secret environment variables, including those that hold a URL with a password.
+ * The elements with odd indexes are the names of the variables.
+ */
+export function splitAtSecretVariables(argument: string): string[] {
+  if (argument.length < minSecretLength) return [argument]
+  const urls = argument.includes('://') ? findVariables((_, read) => /^[\w+:]+:\/\/\S+$/.test(read()) && redactUrl(read()) !== read()) : []
+  const usable = [...findSecretVariables(), ...urls].filter(({ name }) => /^[a-z_]\w*$/i.test(name))
+  const names = new Map(usable.map(({ name, value }) => [value, `<${name}>`]))
+  const used = usable.filter(({ value }) => argument.includes(value)).map(({ name }) => name)
+  const redacted = redactUrls(replaceAll(argument, names))
+  return used.length === 0 ? [redacted] : redacted.split(new RegExp(`<(${used.join('|')})>`))
+}
+
+/** Returns a shell command in which each secret assignment and flag takes its value from an environment variable. */
+export function referToSecretSettings(command: string): string {
+  const references = findSecretSettings(command).map(({ name, prefix, written, value }): [string, string] => {
+    const [variable] = findVariables((other, read) => secretName.test(other) && read() === value)
+    return [prefix + written, `${prefix}"$${variable?.name ?? name}"`]
+  })
+  return replaceAll(command, new Map(references))
+}
+
+function createRedactor(sources: readonly string[]): (text: string) => string {
   const replacements = new Map<string, string>()
   const replace = (secret: string, shown: string): void => {
     for (const form of escapes.map((write) => write(secret))) if (!replacements.has(form)) replacements.set(form, shown)
@@ -68,8 +117,7 @@ export function redact(text: string, sources: readonly string[] = []): string {
       if (isDistinctive(value)) replace(value, shown)
     }
   }
-  const replaced = replaceAll(text, replacements)
-  return replaced.includes('://') ? replaced.replace(urlInText, redactUrlInText) : replaced
+  return (text) => redactUrls(replaceAll(text, replacements))
 }
 
 /** A secret, and the name under which it is shown. */
@@ -80,12 +128,17 @@ interface Secret {
 
 /** Returns the environment variables that have a secret name and a distinctive value. */
 function findSecretVariables(): Secret[] {
-  return [...new Set([realEnvironment, readEnvironment()])].flatMap((environment) =>
-    Object.keys(environment)
-      .filter((name) => secretName.test(name))
-      .map((name) => ({ name, value: environment[name]?.trim() ?? '' }))
-      .filter(({ value }) => isDistinctive(value)),
-  )
+  return findVariables((name, read) => secretName.test(name) && isDistinctive(read()))
+}
+
+/** @param isWanted receives a function that reads the value, since that costs more than listing the names */
+function findVariables(isWanted: (name: string, read: () => string) => boolean): Secret[] {
+  return [...new Set([realEnvironment, readEnvironment()])].flatMap((environment) => {
+    const read = (name: string): string => String(environment[name] ?? '').trim()
+    return Object.getOwnPropertyNames(environment)
+      .filter((name) => isWanted(name, () => read(name)))
+      .map((name) => ({ name, value: read(name) }))
+  })
 }
 
 function readEnvironment(): Readonly<Record<string, string | undefined>> {
@@ -94,7 +147,7 @@ function readEnvironment(): Readonly<Record<string, string | undefined>> {
 
 /** Returns whether a value can be replaced wherever it occurs: it has eight or more characters, and is no plain word and no path. */
 function isDistinctive(value: string): boolean {
-  return value.length >= 8 && !/^(?:[A-Z]?[a-z]{1,16}|[A-Z]{1,16})$/.test(value) && !isPath(value)
+  return value.length >= minSecretLength && !/^(?:[A-Z]?[a-z]{1,16}|[A-Z]{1,16})$/.test(value) && !isPath(value)
 }
 
 function isPath(value: string): boolean {
@@ -114,19 +167,21 @@ function findSecretSettings(command: string): (Secret & { readonly prefix: strin
   return [...command.matchAll(setting)].flatMap(([prefix, assigned, flag, written = '']) => {
     const name = assigned ?? flag ?? ''
     const value = written.replace(/^(["'])(.*)\1$/s, '$2')
-    // `$NAME` and `%NAME%` refer to a secret, and `<NAME>` has replaced one.
-    if (!secretName.test(name) || isPath(value) || /^(?:\$\{?\w+\}?|\$\(.*|%\w+%|<\w+>|)$/s.test(value)) return []
+    if (!secretName.test(name) || isPath(value) || reference.test(value) || value.startsWith('$(')) return []
+    // Drivers also have settings such as `FENCING_TOKEN=1` and `--auth none`.
+    if (!/pass|pwd|secret/i.test(name) && /^(?:\d{1,7}|on|off|yes|no|true|false|none)$/i.test(value)) return []
     return [{ name: name.toUpperCase().replace(/\W/g, '_'), prefix, written, value }]
   })
 }
 
-/** The forms in which text can contain a secret: as it is, in JSON (once or twice), as `util.inspect` quotes it, in a URL, and in a form. */
+/** The forms in which text can contain a secret: as it is, in JSON (once or twice), as `util.inspect` quotes it, as `escapeInvisible` shows it, in a URL, and in a form. */
 const escapes: readonly ((text: string) => string)[] = [
   (text) => text,
   escapeJson,
   (text) => escapeJson(escapeJson(text)),
   (text) => escapeJson(text).replaceAll('\\"', '"'),
   (text) => escapeJson(text).replaceAll('\\"', '"').replaceAll("'", "\\'"),
+  (text) => text.replace(/\p{Cc}/gu, (character) => `\\u{${character.charCodeAt(0).toString(16)}}`),
   (text) =>
     encodeForm(text)
       .replaceAll('+', '%20')
@@ -140,11 +195,16 @@ function encodeForm(text: string): string {
 
 /** Replaces the keys of `replacements` in one pass, longest first, and leaves the results of an earlier pass alone. */
 function replaceAll(text: string, replacements: ReadonlyMap<string, string>): string {
+  if (replacements.size === 0) return text
   const found = [...replacements.keys()].filter((secret) => text.includes(secret))
   if (found.length === 0) return text
   const literals = [...found, ...replacements.values()].sort((a, b) => b.length - a.length)
   const pattern = literals.flatMap((literal) => (literal === '' ? [] : [literal.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')])).join('|')
   return text.replace(new RegExp(pattern, 'g'), (match) => replacements.get(match) ?? match)
+}
+
+function redactUrls(text: string): string {
+  return text.includes('://') ? text.replace(urlInText, redactUrlInText) : text
 }
 
 function redactUrlInText(match: string): string {
@@ -185,7 +245,8 @@ function splitUrl(url: string): UrlParts {
 
 function redactAddress(address: string, hasScheme: boolean): string {
   // The password ends at the last `@`, so it may contain any character.
-  if (/^[^:/[]*:.*@/s.test(address)) return address.replace(/:.*@/s, '@').replace(/^@/, '')
+  const password = /^[^:/[]*:(.*)@/s.exec(address)?.[1]
+  if (password !== undefined) return reference.test(password) ? address : address.replace(/:.*@/s, '@').replace(/^@/, '')
   // `user:password` with the host missing or cut off. Digits alone are a port.
   return hasScheme ? address.replace(/^([^:/@[]*):(?!\d*(?:[/,#]|$)).*$/s, '$1') : address
 }
@@ -193,7 +254,9 @@ function redactAddress(address: string, hasScheme: boolean): string {
 function redactQuery(query: string): string {
   // A piece without `=` is the rest of a value that contains an unescaped `&`.
   const parameters = query.slice(1).split(/&(?=[^&=]*=)/)
-  const kept = parameters.filter((parameter) => !isSecretParameter(decodePercents(parameter)))
+  const kept = parameters.filter(
+    (parameter) => reference.test(parameter.replace(/^[^=]*=/, '')) || !isSecretParameter(decodePercents(parameter)),
+  )
   if (kept.length === parameters.length) return query
   return kept.length === 0 ? '' : `?${kept.join('&')}`
 }

@@ -1,10 +1,13 @@
 /** Shortens long strings while keeping them distinguishable. */
-import { groupsOf } from './groups.ts'
 
-/** Shortens a string to at most `width` code points by replacing its middle, where long values differ least often, with an ellipsis. */
+import { groupsOf } from './groups.ts'
+import { redact } from './redact.ts'
+
+/** Shortens a string to at most `width` code points by replacing its middle, where long values differ least often, with an ellipsis. A long string is redacted first. */
 export function truncateMiddle(text: string, width: number): string {
-  const characters = Array.from(text)
-  if (characters.length <= width) return text
+  if (text.length <= width) return text
+  const characters = Array.from(redact(text))
+  if (characters.length <= width) return characters.join('')
   const keptLength = Math.max(0, width - 1)
   const tail = Math.floor(keptLength / 2)
   return `${characters.slice(0, keptLength - tail).join('')}…${characters.slice(characters.length - tail).join('')}`
@@ -20,7 +23,7 @@ const contextLength = 4
 export function truncateDistinctly(texts: readonly string[], width: number): string[] {
   const results = texts.map((text) => truncateMiddle(text, width))
   for (const group of findCollisions(results)) {
-    const characters = group.map((i) => Array.from(texts[i] as string))
+    const characters = group.map((i) => Array.from(redact(texts[i] as string)))
     const [first = []] = characters
     const difference = first.findIndex((character, at) => characters.some((other) => other[at] !== character))
     const from = Math.max(0, (difference === -1 ? first.length : difference) - contextLength)

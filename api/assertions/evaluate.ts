@@ -12,6 +12,7 @@ import type { SharedCheckOptions } from '../../core/check-options.ts'
 import { clock } from '../../core/clock.ts'
 import { badArgument } from '../../core/errors.ts'
 import { withPrintedProgress } from '../../core/progress.ts'
+import { redact } from '../../core/redact.ts'
 import { visible } from '../../core/text/text.ts'
 import type { DatabaseCheckOptions } from '../../databases/check-database.ts'
 import { workloadLevel } from '../../histories/drawing/show-workload.ts'
@@ -170,7 +171,7 @@ function toOutcome(
   const isVacuous = verdict === 'holds' && vacuity !== null
   const pass = isVacuous ? isNegated : verdict === 'holds' || (verdict !== 'violated' && isNegated)
   const saved = pass === isNegated || (options.failOnWarning && warnings.length > 0) ? save() : ''
-  if (isVacuous) return { pass, message: () => `nothing was checked; await the calls, or fix their errors\n${vacuity}\n${saved}` }
+  if (isVacuous) return { pass, message: () => redact(`nothing was checked; await the calls, or fix their errors\n${vacuity}\n${saved}`) }
   const expected = verdict === 'holds' && isNegated ? `expected a history that does not satisfy ${level}, but this one does\n` : ''
   return applyCaveats(isNegated, level, { pass, message: () => `${expected}${text()}${saved}` }, { warnings }, options)
 }
@@ -191,9 +192,9 @@ function applyCaveats(
   options: ReportingOptions,
 ): AssertionOutcome {
   const failure = describeWarningFailure(subject, caveats, options)
-  if (failure !== null) return { pass: isNegated, message: () => `${failure}\n${outcome.message()}` }
+  if (failure !== null) return { pass: isNegated, message: () => redact(`${failure}\n${outcome.message()}`) }
   printCaveats(subject, caveats)
-  return outcome
+  return { pass: outcome.pass, message: () => redact(outcome.message()) }
 }
 
 function requireModel(model: unknown): Model {

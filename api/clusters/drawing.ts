@@ -1,20 +1,20 @@
 /** Draws a failing run of a cluster. The renderers are loaded on demand, since a pass does not need them. */
-import { mkdir, writeFile } from 'node:fs/promises'
-import { dirname } from 'node:path'
+
 import { formatMs, type LoggedStep } from '../../cluster/engine/log.ts'
 import { encodePlan } from '../../cluster/replay-string.ts'
 import { ClusterError, listUnanswered } from '../../cluster/report.ts'
 import type { FailedRun, StepLocator } from '../../cluster/search.ts'
 import { thrownText } from '../../core/errors.ts'
 import { visible } from '../../core/text/text.ts'
+import { writeOutputFile } from '../../io/output-file.ts'
 import { requireInspector } from '../../runtime/breakpoint.ts'
 
 /** Returns the error for a violation, and writes its report if `html` is a path. */
 export async function createClusterError(failed: FailedRun, html: string | undefined): Promise<ClusterError> {
   const diagram = await drawDiagram(failed)
   if (html === undefined) return new ClusterError(failed, diagram)
-  const note = await mkdir(dirname(html), { recursive: true })
-    .then(async () => writeFile(html, await drawHtmlReport(failed)))
+  const note = await drawHtmlReport(failed)
+    .then((page) => writeOutputFile(html, page))
     .then(
       () => `The report is in ${html}.`,
       (error) => `The report could not be written: ${thrownText(error)}`,

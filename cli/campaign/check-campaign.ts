@@ -44,13 +44,13 @@ export async function checkCampaign(file: string, loaded: LoadedCampaign, flags:
     queue,
     workers = defaultProcessCount(),
   } = flags
-  const io = redirectForOutputs(baseIo, [['--html', html]], json)
+  const io = redirectForOutputs(baseIo, [['--html', html, 'report']], json)
   // As in a test, the folder of the option `html` need not exist.
   if (html !== undefined && flags.html === undefined) mkdirSync(dirname(resolve(io.cwd, html)), { recursive: true })
   const entries = Object.values(options.programs ?? {}).flatMap(({ entry }) => (typeof entry === 'string' ? [entry] : []))
   const inputs = [...parts, ...entries.map((entry) => resolve(io.cwd, dirname(file), entry))]
   validateOutputs(
-    [['--html', html]],
+    [['--html', html, 'report']],
     inputs.map((input) => ["campaign's code", input]),
     io.cwd,
   )

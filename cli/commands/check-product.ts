@@ -16,7 +16,7 @@ import { showTrace } from '../../traces/drawing/show.ts'
 import { clock, type Io, type TextOutputOptions } from '../io.ts'
 import { type LoadedModel, loadBundledModel } from '../loading/load-model.ts'
 import { toPortableCommand } from '../output/command-text.ts'
-import { requireWritableFolder } from '../output/files.ts'
+import { requireWritableFolder, validateTraceNames } from '../output/files.ts'
 import { formatProductReport, type GuaranteeReport, type ProductReport } from '../output/product-text.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import { type CheckRequest, reproduceCommand } from '../output/reproduce.ts'
@@ -61,7 +61,10 @@ export async function decideProduct(
   const product = await loadProduct(name)
   const { settings, configuration } = configureProduct(name, product, given as Readonly<Record<string, string>>)
   const guarantees = selectGuarantees(name, configuration.guarantees, properties)
-  if (out !== undefined) requireWritableFolder(out, io.cwd)
+  if (out !== undefined) {
+    requireWritableFolder(out, io.cwd)
+    validateTraceNames(out, (file) => guarantees.some((guarantee) => file === `${guarantee.name}.json`), io.cwd)
+  }
   const { checked, tables } = await checkGuarantees(guarantees, request, options, io)
   const answers = checked.map(reportGuarantee)
   const isViolated = checked.some((one) => !isUndermined(one) && one.checks.some(({ verdict }) => verdict === 'violated'))

@@ -10,7 +10,7 @@ import { plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
 import { type LoadedModel, loadModel } from '../loading/load-model.ts'
-import { requireWritableFolder } from '../output/files.ts'
+import { requireWritableFolder, validateTraceNames } from '../output/files.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import { type CheckRequest, reproduceCommand } from '../output/reproduce.ts'
 import { type ResultFlags, reportResult } from '../output/result.ts'
@@ -32,7 +32,14 @@ export async function checkTables(request: CheckRequest, options: TableCommandOp
   const { model } = loaded
   const { out } = request
   const names = selectTables(model, request)
-  if (out !== undefined) requireWritableFolder(out, io.cwd)
+  if (out !== undefined) {
+    requireWritableFolder(out, io.cwd)
+    validateTraceNames(
+      out,
+      (file) => file.endsWith('.json') && names.some((table) => isCellFile(file, table, model.tables[table] as Table)),
+      io.cwd,
+    )
+  }
   const progress = createCommandProgress(json, io)
   const results = await runTables(model, names, request, progress, io, await parallelOptionsFor(loaded))
   const { written, failure } = out === undefined ? { written: [] } : saveTraces(results, out, io, loaded)
@@ -78,6 +85,11 @@ function saveTraces(results: readonly TableResult[], folder: string, io: Io, loa
   } catch (failure) {
     return { written, failure }
   }
+}
+
+/** Returns whether a file is named like the trace of a cell of this table. */
+function isCellFile(file: string, name: string, { rows }: Table): boolean {
+  return Object.keys(rows).some((row) => file.startsWith(`${slugify(name)}-${slugify(row)}-`))
 }
 
 function slugify(name: string): string {

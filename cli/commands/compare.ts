@@ -46,7 +46,7 @@ export const defineCompare: Command = (command, io, end) => {
 
 async function compare(names: readonly string[], flags: Flags, baseIo: Io): Promise<number> {
   const { json = false, html } = flags
-  const writes: readonly OutputFile[] = [['--html', html]]
+  const writes: readonly OutputFile[] = [['--html', html, 'report']]
   const io = redirectForOutputs(baseIo, writes, json)
   validateOutputs(writes, [], io.cwd)
   const products = names.flatMap((name) => findProduct(name) ?? [])

@@ -35,7 +35,7 @@ describe('counterpoint fuzz', () => {
 
   it('redacts the password of --target', { tags: 'slow' }, async () => {
     const on = join(folder, 'remote.mjs')
-    const index = JSON.stringify(resolve(import.meta.dirname, '../../api/traces.ts'))
+    const index = JSON.stringify(resolve(import.meta.dirname, '../../api/drivers.ts'))
     const text = `import { targetNamed } from ${index}
 const yjs = targetNamed('yjs')
 export default { ...yjs, open: ({ url, ...options }, ...rest) => yjs.open(options, ...rest) }

@@ -76,7 +76,7 @@ Exit status: 0 no divergence, 1 diverged, 2 bad usage or input, 3 inconclusive,
 
 async function runFuzz(name: string, flags: Flags, baseIo: Io): Promise<number> {
   const { on, set = [], bug = [], runs = 100, steps = 30, seed = 1, out, breakAt, json = false } = flags
-  const writes: readonly OutputFile[] = [['--out', out]]
+  const writes: readonly OutputFile[] = [['--out', out, 'trace']]
   const io = redirectForOutputs(baseIo, writes, json)
   if (on === undefined && flags.driver === undefined)
     throw new UserError('bad-option', 'no implementation given; add --on TARGET, --on ./my-lock.ts or --driver COMMAND')

@@ -5,7 +5,7 @@ import { resolve } from 'node:path'
 import { describeCluster } from '../../api/clusters/description.ts'
 import { type GivenOptions, isClusterOptions } from '../../api/clusters/host.ts'
 import { UserError } from '../../core/errors.ts'
-import { redactUrl } from '../../core/redact.ts'
+import { redactUrl, splitAtSecretVariables } from '../../core/redact.ts'
 import { requirePosix } from '../../io/posix.ts'
 import { isTarget } from '../../traces/fuzz/implementation.ts'
 import type { Target, TargetOptions } from '../../traces/replay/target.ts'
@@ -33,7 +33,8 @@ export const targetChoiceOptions: OptionTable<TargetChoice> = {
   target: option(
     '--target <url>',
     'URL of a running server; the run modifies only objects that it creates (default: start a private server)',
-    { type: 'string', format: redactUrl },
+    // A printed command refers to a password from the environment by its variable.
+    { type: 'string', format: (url) => (splitAtSecretVariables(url).length > 1 ? url : redactUrl(url)) },
   ),
 }
 

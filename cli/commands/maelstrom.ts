@@ -85,7 +85,7 @@ node exited or broke the protocol), 2 bad usage or input, 3 inconclusive.`
 
 async function maelstrom(args: readonly string[], flags: Flags, baseIo: Io): Promise<number> {
   const { out, json = false } = flags
-  const writes: readonly OutputFile[] = [['--out', out]]
+  const writes: readonly OutputFile[] = [['--out', out, 'schedule']]
   const io = redirectForOutputs(baseIo, writes, json)
   validateOutputs(writes, [['schedule', flags.replay], ...programFiles(flags.bin, args)], io.cwd)
   const found = await withProgress(io, json, ({ signal, showProgress: say }) =>
@@ -116,7 +116,7 @@ function runOrReplay(
     if (conflictingFlag !== undefined)
       throw new UserError('bad-option', `--${conflictingFlag} cannot be combined with --replay: the schedule file sets it`)
     const schedule = readSchedule(readText(replay, folder, 'a schedule saved with --out'), replay)
-    validateOutputs([['--out', out]], programFiles(schedule.bin, schedule.args), folder)
+    validateOutputs([['--out', out, 'schedule']], programFiles(schedule.bin, schedule.args), folder)
     return replayMaelstrom(schedule, { ...common, ...(bin === undefined ? {} : { bin }) })
   }
   if (bin === undefined) throw new UserError('bad-option', 'no program given; add --bin PROGRAM, or --replay FILE')

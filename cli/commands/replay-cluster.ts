@@ -100,7 +100,7 @@ async function runAndReport(
   run: (settings: { readonly signal: AbortSignal; readonly onProgress: (text: string) => void }) => Promise<ClusterReplayOutcome>,
 ): Promise<number> {
   const { html = options.html, json = false, breakAt, failOnWarning = options.failOnWarning ?? false } = flags
-  const writes: readonly OutputFile[] = [['--html', html]]
+  const writes: readonly OutputFile[] = [['--html', html, 'report']]
   const io = redirectForOutputs(baseIo, writes, json)
   validateOutputs(writes, [...inputs, ['implementation', name]], io.cwd)
   if (breakAt !== undefined) await attachDebugger(io)

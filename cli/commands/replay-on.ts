@@ -40,7 +40,7 @@ import { exitStatus, type Io, type TextOutputOptions } from '../io.ts'
 import { looksLikeFile } from '../loading/default-export.ts'
 import { formatOptions } from '../options.ts'
 import { type CommandOption, commandText } from '../output/command-text.ts'
-import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
+import { isStdout, type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
 import { commandsAfterReplay } from '../output/next-commands.ts'
 import { silentProgress } from '../output/progress.ts'
 import { type DriverFlags, driverOptions } from '../output/reproduce.ts'
@@ -107,7 +107,11 @@ export async function runOnTarget(
   baseIo: Io,
 ): Promise<number> {
   const { keep, on = '', breakAt, json } = flags
-  const writes = (['out', 'record', 'html'] as const).map((name): OutputFile => [`--${name}`, flags[name]])
+  const writes: readonly OutputFile[] = [
+    ['--out', flags.out, 'history'],
+    ['--record', flags.record, 'trace'],
+    ['--html', flags.html, 'report'],
+  ]
   const io = redirectForOutputs(baseIo, writes, json)
   const driver = found instanceof DriverTarget ? found : null
   const target = isCluster(found)
@@ -304,7 +308,7 @@ function saveOutputs(
   const notes: string[] = []
   const trace = { ...replayed.trace, real: recorded }
   if (out !== undefined) {
-    if (out === '-') saveText(writeHistory(run.history, 'counterpoint'), out, io)
+    if (isStdout(out)) saveText(writeHistory(run.history, 'counterpoint'), out, io)
     else saveHistory(run.history, resolve(io.cwd, out))
     notes.push(`client history: ${out}`)
   }
@@ -327,7 +331,7 @@ function saveOutputs(
   return notes
 }
 
-/** Returns the options that select the target, for a printed command. The password is redacted. */
+/** Returns the options that select the target, for a printed command. */
 export function targetOptions(flags: TargetFlags): readonly CommandOption[] {
   return [...driverOptions(flags), ...formatOptions(targetChoiceOptions, flags)]
 }

@@ -13,7 +13,7 @@ import { traceMermaid } from '../../traces/document/mermaid.ts'
 import { traceTlc } from '../../traces/document/tlc.ts'
 import type { Drawable } from '../../traces/drawing/drawable.ts'
 import { showReplay } from '../../traces/drawing/show.ts'
-import { exitStatus, textOptionsFor } from '../io.ts'
+import { exitStatus, textOptionsFor, writeData } from '../io.ts'
 import { chooseRecordedModel } from '../loading/load-model.ts'
 import { mapModelPath } from '../loading/specification-name.ts'
 import { commandText } from '../output/command-text.ts'
@@ -45,6 +45,8 @@ const exporters = {
   tlc: traceTlc,
 } as const
 
+const exportKinds = { html: 'report', mermaid: 'sequence diagram', itf: 'trace in ITF', tlc: 'trace for TLC' } as const
+
 export const defineShow: Command = (command, io, end) => {
   command
     .option('--model <model>', 'model name or file (default: the model named in the trace)')
@@ -68,13 +70,13 @@ export const defineShow: Command = (command, io, end) => {
           ['model', ...specificationOptions, 'width', 'verbose', ...Object.keys(exporters)],
           'cannot be combined with --inputs',
         )
-        io.stdout.write(formatInputs(readDocument(file, io.cwd), inputs, file))
+        writeData(io, formatInputs(readDocument(file, io.cwd), inputs, file))
         return end(exitStatus.holds)
       }
       const requested = (['html', 'mermaid', 'itf', 'tlc'] as const).flatMap((form) =>
         flags[form] === undefined ? [] : [{ form, to: flags[form] }],
       )
-      const writes = requested.map(({ form, to }): OutputFile => [`--${form}`, to])
+      const writes = requested.map(({ form, to }): OutputFile => [`--${form}`, to, exportKinds[form]])
       const replayed = await openDrawing(file, io.cwd, model)
       validateOutputs(writes, replayed.reads, io.cwd)
       const { stdout } = redirectForOutputs(io, writes)

@@ -1,6 +1,7 @@
 /** Reads trace files together with their models, and writes them atomically. */
+
 import { existsSync } from 'node:fs'
-import { dirname, relative, resolve, sep } from 'node:path'
+import { basename, dirname, relative, resolve, sep } from 'node:path'
 import type { TraceDocument } from '../../api/traces.ts'
 import type { CheckResult, Model } from '../../checker/index.ts'
 import { reportedFindings } from '../../checker/internal.ts'
@@ -15,7 +16,8 @@ import { selfContained, storedDrawable } from '../../traces/drawing/drawable.ts'
 import type { Io } from '../io.ts'
 import { chooseRecordedModel, type LoadedModel, loadBundledModel, loadModel } from '../loading/load-model.ts'
 import { mapModelPath, parseBareOptions } from '../loading/specification-name.ts'
-import { type InputFile, readText, resolveRelativeTo, saveText, validateOutputs } from '../output/files.ts'
+import { type InputFile, isStdout, readText, resolveRelativeTo, saveText, validateOutputs, validateTraceNames } from '../output/files.ts'
+import type { CheckRequest } from '../output/reproduce.ts'
 
 interface TraceInputs {
   /** The files that were read, which outputs must not overwrite. */
@@ -113,8 +115,8 @@ export function saveTraces(result: CheckResult, out: string | undefined, io: Io,
   const written: string[] = []
   try {
     for (const [i, { trace, part }] of reportedFindings(result).entries()) {
-      const file = i === 0 || out === '-' ? out : out.replace(/(\.[^./\\]*)?$/, `-${i + 1}$1`)
-      if (i > 0) validateOutputs([['--out', file]], [['model', loaded.file]], io.cwd)
+      const file = i === 0 || isStdout(out) || out === '/dev/null' ? out : addNumber(out, i + 1)
+      if (i > 0) validateOutputs([['--out', file, 'trace']], [['model', loaded.file]], io.cwd)
       saveTrace({ ...trace, part }, file, io, loaded)
       written.push(file)
     }
@@ -124,11 +126,25 @@ export function saveTraces(result: CheckResult, out: string | undefined, io: Io,
   }
 }
 
+/** Throws if one of the further traces of `saveTraces` would overwrite a file of another kind. */
+export function validateNumberedTraces({ out, maxViolations = 1 }: CheckRequest, io: Io): void {
+  if (out === undefined || isStdout(out) || out === '/dev/null' || maxViolations === 1) return
+  const isNumbered = (name: string): boolean => {
+    const number = Number(/-(\d+)(?:\.[^.]*)?$/.exec(name)?.[1])
+    return number >= 2 && number <= maxViolations && name === addNumber(basename(out), number)
+  }
+  validateTraceNames(dirname(out), isNumbered, io.cwd)
+}
+
 /** Returns `file`, with a numeric suffix if needed to avoid an existing file. */
 export function findUnusedName(file: string, cwd: string): string {
   let name = file
-  for (let i = 2; existsSync(resolve(cwd, name)); i++) name = file.replace(/(\.[^./\\]*)?$/, `-${i}$1`)
+  for (let i = 2; existsSync(resolve(cwd, name)); i++) name = addNumber(file, i)
   return name
+}
+
+function addNumber(file: string, number: number): string {
+  return file.replace(/(\.[^./\\]*)?$/, `-${number}$1`)
 }
 
 /**

@@ -31,7 +31,7 @@ export async function runSweep(requests: readonly CheckRequest[], options: Sweep
   const { json = false, failFast, runnerFor } = options
   const [{ model: name, out } = { model: '' }] = requests
   const loaded = await loadModel(name, io.cwd)
-  validateOutputs([['--out', out]], [['model', loaded.file]], io.cwd)
+  validateOutputs([['--out', out, 'trace']], [['model', loaded.file]], io.cwd)
   const refused = requests.map((request) => findConstantError(loaded, request))
   const first = refused.find((message) => message !== null)
   if (first !== undefined && first !== null && refused.every((message) => message !== null)) throw new UserError('bad-constant', first)

@@ -1,6 +1,7 @@
 /** Formats `counterpoint` commands for users to paste into a shell. */
 
 import { launcher } from '../../core/launcher.ts'
+import { referToSecretSettings } from '../../core/redact.ts'
 import { adaptQuotes, shellQuote } from '../../core/text/shell-quote.ts'
 import { splitModelName } from '../loading/specification-name.ts'
 
@@ -16,6 +17,7 @@ export function commandText(name: string, args: readonly string[], options: read
   const words = options.flatMap(([flag, value]) => {
     if (value === undefined || value === false) return []
     if (flag === '--model') return expandModel(`${value}`, flag)
+    if (flag === '--driver') return [flag, referToSecretSettings(`${value}`)]
     return value === true ? [flag] : [flag, `${value}`]
   })
   return `${launcher()} ${[name, ...args.flatMap((arg) => expandModel(arg)), ...words].map(shellQuote).join(' ')}`

@@ -3,6 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { checkCluster } from '../../api/cluster.ts'
+import { saveHistory } from '../../api/histories.ts'
+import { checkRaces } from '../../api/races.ts'
 import { runCli } from '../testing/io.ts'
 import { lockModel } from '../testing/user-model.ts'
 
@@ -68,6 +71,88 @@ describe('two files that a command writes', () => {
     expect((await cli('show', 'trace.json', '--html', 'sub/page', '--itf', 'other/page')).stderr).toBe(
       'error: --itf other/page: --html also writes to this file; choose another file\n',
     )
+  })
+})
+
+describe('an existing file', () => {
+  const check = ['check', './lock.ts', '--bug', 'no-guard']
+  const read = (file: string): string => readFileSync(join(folder, file), 'utf8')
+  const skew = [0, 1].flatMap((process) => [
+    {
+      process,
+      type: 'invoke',
+      f: 'txn',
+      value: [
+        ['r', process, null],
+        ['append', 1 - process, 1],
+      ],
+    },
+    {
+      process,
+      type: 'ok',
+      f: 'txn',
+      value: [
+        ['r', process, []],
+        ['append', 1 - process, 1],
+      ],
+    },
+  ])
+  beforeAll(() => writeFileSync(join(folder, 'skew.json'), JSON.stringify(skew)))
+
+  it.each([
+    ['json', [...check, '--out']],
+    ['html', [...check, '--html']],
+    ['json', [...check, '--graph']],
+    ['dot', [...check, '--graph']],
+    ['json', [...check, '--sweep', 'clients=2,3', '--workers', '1', '--out']],
+    ['mmd', ['show', 'trace.json', '--mermaid']],
+    ['json', ['show', 'trace.json', '--itf']],
+    ['json', ['validate', 'log.jsonl', '--out']],
+    ['json', ['verify', 'history.jsonl', '--out']],
+    ['json', ['verify', 'history.jsonl', 'skew.json', '--out']],
+    ['json', ['verify', 'skew.json', '--out']],
+    ['dot', ['verify', 'skew.json', '--graph']],
+    ['mmd', ['verify', 'skew.json', '--graph']],
+  ])('named .%s is replaced by %j only if it is empty or such an output', { tags: 'slow' }, async (extension, argv) => {
+    const file = `existing.${extension}`
+    const others = ['{"name": "mine"}\n', 'digraph {\n  node [shape=box]\n  a -> b\n}\n', (await cli(...check, '--json')).stdout]
+    for (const text of argv[0] === 'show' ? [...others, read('trace.json')] : others) {
+      writeFileSync(join(folder, file), text)
+      expect(await cli(...argv, file)).toMatchObject({ status: 2, stdout: '', stderr: expect.stringContaining('this would overwrite a') })
+      expect(read(file)).toBe(text)
+    }
+    writeFileSync(join(folder, file), '')
+    for (let run = 0; run < 2; run++) expect((await cli(...argv, file)).status).toBeLessThan(2)
+    expect(read(file)).not.toBe('')
+  })
+
+  it('is protected from the numbered traces of a check, before the search', async () => {
+    writeFileSync(join(folder, 'many-2.json'), '{}')
+    expect(await cli(...check, '--max-violations', '2', '--out', 'many.json')).toMatchObject({
+      status: 2,
+      stderr:
+        'error: --out many-2.json: this would overwrite a file that is not a trace from Counterpoint; choose another file, or delete it\n',
+    })
+    expect(readdirSync(folder)).not.toContain('many.json')
+  })
+
+  it('is protected from the functions of the API, before they run anything', async () => {
+    const html = join(folder, 'trace.json')
+    const fail = (): never => expect.unreachable()
+    await expect(checkRaces({ html, setup: fail, calls: { a: fail, b: fail } })).rejects.toThrow('would overwrite a trace with a report')
+    await expect(checkCluster({ html, start: fail, always: { never: fail } })).rejects.toThrow('would overwrite a trace with a report')
+    expect(() => saveHistory([], html)).toThrow('would overwrite a trace with a history')
+  })
+
+  it.each(['counterpoint', 'jepsen-edn', 'jepsen-json'] as const)('is replaced by saveHistory if it was saved as %s', (format) => {
+    const events = [{ index: 0, process: 0, type: 'invoke', f: 'read', value: null }] as const
+    for (const saved of [events, [], events]) saveHistory(saved, join(folder, 'saved'), format)
+    expect(read('saved')).toContain('read')
+  })
+
+  it('may be /dev/stdout or /dev/null', async () => {
+    const { status, stdout } = await cli(...check, '--out', '/dev/stdout', '--html', '/dev/null')
+    expect([status, JSON.parse(stdout).property]).toEqual([1, 'exclusive'])
   })
 })
 

@@ -1,12 +1,13 @@
 /** Reads, validates and writes the files of a command. `-` means stdin for an input and stdout for an output. */
-import { accessSync, constants, existsSync, realpathSync, statSync } from 'node:fs'
+
+import { accessSync, constants, existsSync, readdirSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
-import { UserError } from '../../core/errors.ts'
+import { isUserError, UserError } from '../../core/errors.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { fileChunks } from '../../histories/reading/file-chunks.ts'
+import { type OutputKind, requireReplaceable, writeOutputFile } from '../../io/output-file.ts'
 import { decodeText } from '../../io/text-file.ts'
-import { writeFileAtomically } from '../../io/whole-file.ts'
-import type { Io } from '../io.ts'
+import { type Io, writeData } from '../io.ts'
 import { importedFiles } from '../loading/import-graph.ts'
 import { mapModelPath } from '../loading/specification-name.ts'
 
@@ -36,14 +37,14 @@ export function readText(file: string, cwd: string, expected: string): string {
   }
 }
 
-/** An output flag and its value. */
-export type OutputFile = readonly [flag: string, file: string | undefined]
+/** An output flag, its value, and what it writes. */
+export type OutputFile = readonly [flag: string, file: string | undefined, kind: OutputKind]
 /** An input file and its role in error messages, such as `model`. */
 export type InputFile = readonly [what: string, file: string | null | undefined]
 
 /**
- * Throws if an output cannot be written, or would overwrite an input, an imported module or another output. Detects aliases through links.
- * Call it after loading the user's files, so that their imports are recorded, and before any long work.
+ * Throws if an output cannot be written, or would overwrite an input, an imported module, another output, or a file of another kind.
+ * Detects aliases through links. Call it after loading the user's files, so that their imports are recorded, and before any long work.
  */
 export function validateOutputs(writes: readonly OutputFile[], reads: readonly InputFile[], cwd: string): void {
   const conflicts = new Map<string, string>()
@@ -52,14 +53,27 @@ export function validateOutputs(writes: readonly OutputFile[], reads: readonly I
   for (const [what, file] of reads)
     if (typeof file === 'string')
       for (const name of identityKeysOf(inputPath(file, cwd))) conflicts.set(name, `this would overwrite the ${what}`)
-  for (const [flag, file] of writes) {
-    if (file === undefined) continue
-    const names = file === '-' ? ['-'] : identityKeysOf(resolve(cwd, file))
+  for (const [flag, file, kind] of writes) {
+    if (file === undefined || file === '/dev/null') continue
+    const names = isStdout(file) ? ['-'] : identityKeysOf(resolve(cwd, file))
     const why = names.flatMap((name) => conflicts.get(name) ?? [])[0]
     if (why !== undefined) throw new UserError('bad-file', `${flag} ${shellQuote(file)}: ${why}; choose another file`)
     for (const name of names) conflicts.set(name, `${flag} also writes to this file`)
-    if (file !== '-') requireWritable(file, cwd, flag)
+    if (isStdout(file)) continue
+    requireWritable(file, cwd, flag)
+    requireReplaceable(resolve(cwd, file), kind, `${flag} ${shellQuote(file)}`)
   }
+}
+
+/** Throws if `--out` could overwrite a file in `folder` that is no trace. It serves commands that name their traces after the work. */
+export function validateTraceNames(folder: string, mayWrite: (name: string) => boolean, cwd: string): void {
+  const files = readdirSync(resolve(cwd, folder)).filter(mayWrite)
+  for (const name of files) validateOutputs([['--out', join(folder, name), 'trace']], [], cwd)
+}
+
+/** Returns whether an output's name means standard output. */
+export function isStdout(file: string | undefined): boolean {
+  return file === '-' || file === '/dev/stdout'
 }
 
 /** Returns the keys that identify a file: its real path and, if it exists, its inode, which hard links share. */
@@ -99,26 +113,26 @@ export function requireWritableFolder(folder: string, cwd: string, flag = '--out
 
 /** Returns an `Io` that prints to stderr if one of the outputs is `-`, so that stdout contains only that file. */
 export function redirectForOutputs(io: Io, writes: readonly OutputFile[], json = false): Io {
-  const flag = writes.find(([, file]) => file === '-')?.[0]
+  const flag = writes.find(([, file]) => isStdout(file))?.[0]
   if (flag === undefined) return io
   if (json) throw new UserError('bad-option', `${flag} -: --json already uses standard output; name a file`)
-  return { ...io, stdout: io.stderr, files: io.stdout }
+  return { ...io, stdout: io.stderr, data: io.data ?? io.stdout }
 }
 
 /** Writes an output file atomically, or to stdout if it is `-`. */
 export function saveText(text: string, file: string, io: Io, flag = '--out'): void {
   try {
-    if (file === '-') (io.files ?? io.stdout).write(text)
-    else writeFileAtomically(resolve(io.cwd, file), text)
+    if (isStdout(file)) writeData(io, text)
+    else writeOutputFile(resolve(io.cwd, file), text, `${flag} ${shellQuote(file)}`)
   } catch (error) {
-    throw createWriteError(flag, file, error as Error)
+    throw isUserError(error) ? error : createWriteError(flag, file, error as Error)
   }
 }
 
 /** Writes the file of `--html`, and tells the user to open it unless stdout carries JSON or the page. */
 export function saveHtml(page: string, file: string, json: boolean | undefined, io: Io): void {
   saveText(page, file, io, '--html')
-  if (!json && file !== '-') io.stdout.write(`open ${shellQuote(file)} in a browser\n`)
+  if (!json && !isStdout(file)) io.stdout.write(`open ${shellQuote(file)} in a browser\n`)
 }
 
 export function createWriteError(flag: string, file: string, { message }: Error): UserError {

@@ -1,7 +1,9 @@
 /** Prints the result of a command, and chooses its exit status. */
+
 import { jsonText } from '../../core/json-text.ts'
+import { createRedactingReplacer } from '../../core/redact.ts'
 import { plural } from '../../core/text/quantities.ts'
-import { exitStatus, type Io, type TextOutputOptions, textOptionsFor } from '../io.ts'
+import { exitStatus, type Io, type TextOutputOptions, textOptionsFor, writeData } from '../io.ts'
 
 /** The flag of every command that can warn, and its help. */
 export const failOnWarningOption = ['--fail-on-warning', 'exit with status 1 instead of 0 if there is a warning'] as const
@@ -27,9 +29,13 @@ export interface CommandOutput {
   readonly failure?: unknown
 }
 
+/** The fields of JSON results that can be saved and then replayed or verified. */
+const replayableFields = ['trace', 'schedule', 'history']
+
 /** Prints a result as text or JSON, saves its files, and returns the exit status. */
 export async function reportResult(result: CommandOutcome & CommandOutput, flags: ResultFlags, io: Io): Promise<number> {
-  io.stdout.write(flags.json ? jsonText(result.document) : result.formatText(textOptionsFor(io)))
+  if (flags.json) writeData(io, jsonText(result.document, createRedactingReplacer(replayableFields)))
+  else io.stdout.write(result.formatText(textOptionsFor(io)))
   await result.save?.()
   if (result.failure !== undefined) throw result.failure
   return chooseExitStatus(result, flags, io)

@@ -1,6 +1,8 @@
 /** Display width and escaping of characters. The HTML pages also use this file, so it must not import anything from Node. */
+
 import measureText from 'fast-string-truncated-width'
 import { firstWhere } from '../bisect.ts'
+import { redact } from '../redact.ts'
 
 /** Unicode FIRST STRONG ISOLATE. Text between it and `endIsolate` cannot affect the direction of its surroundings. */
 export const isolate = '\u2068'
@@ -32,7 +34,9 @@ export function takeColumns(text: string, max: number): string {
   return joinFirst(firstWhere(0, characters.length, (index) => textWidth(joinFirst(index + 1)) > max))
 }
 
-/** Truncates a string to `max` columns, ending with an ellipsis if it was too wide. */
+/** Truncates a string to `max` columns, ending with an ellipsis if it was too wide. Such a string is redacted first. */
 export function clip(text: string, max: number): string {
-  return textWidth(text) <= max ? text : `${takeColumns(text, max - 1)}…`
+  if (textWidth(text) <= max) return text
+  const redacted = redact(text)
+  return redacted !== text && textWidth(redacted) <= max ? redacted : `${takeColumns(redacted, max - 1)}…`
 }

@@ -1,4 +1,5 @@
 /** Quoting for printed commands and options. The HTML pages also use this file, so it must not import anything from Node. */
+import { splitAtSecretVariables } from '../redact.ts'
 import { escapeInvisible } from './characters.ts'
 
 /** Returns whether printed commands are meant for PowerShell and cmd.exe. A browser cannot tell, so it is always false there. */
@@ -6,9 +7,13 @@ export function isWindows(): boolean {
   return (globalThis as { readonly process?: { readonly platform: string } }).process?.platform === 'win32'
 }
 
-/** Quotes an argument for the shells of this system. */
+/** Quotes an argument for the shells of this system. A secret from the environment becomes a reference to its variable. */
 export function shellQuote(argument: string): string {
-  return isWindows() ? quoteForWindows(argument) : quoteForPosix(argument)
+  const parts = splitAtSecretVariables(argument)
+  if (parts.length === 1) return (isWindows() ? quoteForWindows : quoteForPosix)(parts[0] as string)
+  if (isWindows())
+    return `"${parts.map((part, i) => (i % 2 === 1 ? `\${env:${part}}` : quoteForWindows(part).replace(/^"(.*)"$/s, '$1'))).join('')}"`
+  return parts.map((part, i) => (i % 2 === 1 ? `"$${part}"` : part && quoteForPosix(part))).join('')
 }
 
 /** Converts a fixed POSIX command, such as an example in the help, to the quotes of this system. PowerShell reads `a,b` as an array. */
@@ -46,7 +51,7 @@ function quoteForPosix(argument: string): string {
 }
 
 /** Matches a flag with an argument that `shellQuote` has put in quotes. */
-export const quotedOptionPattern: RegExp = isWindows() ? /--[a-z-]+ (?:"[^"]*")+/ : /--[a-z-]+ \$?'[^']*'(?:\\''[^']*')*/
+export const quotedOptionPattern: RegExp = isWindows() ? /--[a-z-]+ (?:"[^"]*")+/ : /--[a-z-]+ \$?'[^']*'(?:(?:\\'|"\$\w+")'[^']*')*/
 
 /**
  * Escapes each UTF-8 byte of a character in octal. Octal escapes have a fixed maximum length in every shell, and bytes do not depend on the

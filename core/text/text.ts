@@ -1,6 +1,8 @@
 /** Styled terminal text: spans, word wrapping and rendering. */
+
 import { styleText } from 'node:util'
 import { launcher } from '../launcher.ts'
+import { redact } from '../redact.ts'
 import { endIsolate, escapeInvisible, isolate, takeColumns, textWidth } from './characters.ts'
 import { quotedOptionPattern } from './shell-quote.ts'
 
@@ -89,7 +91,9 @@ export function wrap(text: StyledText, { width, indent = 0, linesMax = Number.PO
     lines.push([span(' '.repeat(indent))])
     columns = indent
   }
-  for (const { text: whole, style } of text) {
+  for (const { text: given, style } of text) {
+    // A secret that is split between lines could no longer be recognized.
+    const whole = columns + given.length > width ? redact(given) : given
     for (const [token, option] of whole.matchAll(chooseWordPattern(whole))) {
       const bare = textWidth(token.trimEnd())
       if (columns + bare > width && columns > indent && (bare <= width - indent || option !== undefined)) next()
@@ -133,9 +137,9 @@ function limitLines(lines: readonly Span[][], width: number, linesMax: number): 
   return [...kept.slice(0, -1), [...shortened, span(' …')]]
 }
 
-/** Renders lines for output, each trimmed and terminated by a newline. */
+/** Renders lines for output, each trimmed and terminated by a newline, without secrets. */
 export function renderLines(lines: readonly StyledText[], colour: boolean): string {
-  return lines.map((line) => `${paint(trimEnd(line), colour)}\n`).join('')
+  return redact(lines.map((line) => `${paint(trimEnd(line), colour)}\n`).join(''))
 }
 
 /** Removes trailing whitespace from a line. */

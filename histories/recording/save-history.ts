@@ -1,7 +1,7 @@
 /** Saves recorded histories to files. */
-import { existsSync, mkdirSync, statSync } from 'node:fs'
-import { dirname } from 'node:path'
-import { writeFileAtomically } from '../../io/whole-file.ts'
+import { existsSync, statSync } from 'node:fs'
+import { isUserError } from '../../core/errors.ts'
+import { writeOutputFile } from '../../io/output-file.ts'
 import type { History } from '../../properties/index.ts'
 import type { SavedCheck } from '../formats/file-header.ts'
 import { type WrittenFormat, writeCheckedHistory } from '../formats/write.ts'
@@ -10,21 +10,17 @@ import { sourcePaths } from '../reading/read.ts'
 /**
  * Writes a history atomically, creating its directory if needed.
  * @param format by default Jepsen's EDN if the path ends in `.edn`, otherwise Counterpoint's format
+ * @throws UserError if the file exists, and is neither empty nor a history that Counterpoint wrote
  *
  * @example
  * saveHistory(record.history, 'failures/history.edn')
  */
 export function saveHistory(history: History, path: string, format: WrittenFormat = formatOfPath(path)): void {
-  saveText(writeCheckedHistory(history, format, undefined), path)
+  writeOutputFile(path, writeCheckedHistory(history, format, undefined))
 }
 
 function formatOfPath(path: string): WrittenFormat {
   return path.endsWith('.edn') ? 'jepsen-edn' : 'counterpoint'
-}
-
-function saveText(text: string, path: string): void {
-  mkdirSync(dirname(path), { recursive: true })
-  writeFileAtomically(path, text)
 }
 
 /**
@@ -35,7 +31,13 @@ export function saveAndDescribe(history: History, save: string | undefined, chec
   if (save === undefined) return ''
   const source = sourcePaths.get(history)
   if (source !== undefined && existsSync(save) && isSameFile(source, save)) return `the history was read from ${save}, which is unchanged\n`
-  saveText(writeCheckedHistory(history, formatOfPath(save), check), save)
+  try {
+    writeOutputFile(save, writeCheckedHistory(history, formatOfPath(save), check))
+  } catch (error) {
+    // A refusal must not hide the failure of the test.
+    if (isUserError(error)) return `the history was not saved: ${error.message}\n`
+    throw error
+  }
   return `the history was saved to ${save}\n`
 }
 

@@ -1,4 +1,5 @@
 /** The explorer's HTTP server, which serves the page and its JSON API on the loopback interface. */
+
 import { randomBytes } from 'node:crypto'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -6,6 +7,7 @@ import { isUserError, type Program, UserError } from '../../checker/index.ts'
 import { thrownText } from '../../core/errors.ts'
 import { badHistoryOption } from '../../core/history-options.ts'
 import { validateOptions } from '../../core/options.ts'
+import { createRedactingReplacer } from '../../core/redact.ts'
 import { visible } from '../../core/text/text.ts'
 import { pageHtml } from '../html/report.ts'
 import { type Admission, rejectionReason } from './admission.ts'
@@ -100,7 +102,9 @@ async function respond(request: IncomingMessage, { session, page, admission, sig
   const body = await readBody(request)
   if (body === null) return textReply(413, `the request is larger than ${maxBodyBytes} bytes`)
   const answer = await handleApiRequest(session, question, { body, signal })
-  return { status: 200, type: 'application/json', text: JSON.stringify(answer) }
+  // The text of a trace is saved for replay.
+  const replacer = createRedactingReplacer(question === 'trace' ? ['text'] : [])
+  return { status: 200, type: 'application/json', text: JSON.stringify(answer, replacer) }
 }
 
 interface ApiRequest {

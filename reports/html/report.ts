@@ -1,8 +1,10 @@
 /** Renders a report as a self-contained HTML file. Its content security policy blocks network access and all other scripts. */
+
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { UserError } from '../../core/errors.ts'
+import { createRedactingReplacer, redact } from '../../core/redact.ts'
 import type { ReportDocument } from './document.ts'
 import { toneSigns } from './tone-signs.ts'
 
@@ -18,7 +20,7 @@ export function reportHtml(document: ReportDocument): string {
 }
 
 /**
- * Returns the page with `data` embedded as JSON. The data is escaped, so it is never parsed as markup.
+ * Returns the page with `data` embedded as JSON. The data is redacted, and escaped so that it is never parsed as markup.
  *
  * @param connects the `connect-src` of the content security policy
  */
@@ -42,7 +44,7 @@ export function pageHtml(title: string, kind: 'report' | 'table' | 'explorer', d
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
 <link rel="icon" href="data:,">
-<title>${escapeHtml(title)}</title>
+<title>${escapeHtml(redact(title))}</title>
 <style>${style}</style>
 </head>
 <body>
@@ -56,7 +58,10 @@ export function pageHtml(title: string, kind: 'report' | 'table' | 'explorer', d
 
 /** Serializes JSON so that it cannot close the enclosing script element. */
 function embedJson(data: unknown): string {
-  return JSON.stringify(data).replaceAll('<', '\\u003c').replaceAll('\u2028', '\\u2028').replaceAll('\u2029', '\\u2029')
+  return JSON.stringify(data, createRedactingReplacer())
+    .replaceAll('<', '\\u003c')
+    .replaceAll('\u2028', '\\u2028')
+    .replaceAll('\u2029', '\\u2029')
 }
 
 function escapeHtml(text: string): string {

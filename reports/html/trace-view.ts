@@ -1,7 +1,9 @@
 /** Builds the report view for a trace: its messages, state changes and property values. */
+
 import { type Json, type Property, program, type Simulation, type State, simulation } from '../../checker/index.ts'
 import { checkLasso, isLiveness } from '../../checker/internal.ts'
 import { sameJson } from '../../core/json.ts'
+import { redact } from '../../core/redact.ts'
 import { visible } from '../../core/text/text.ts'
 import type { Execution } from '../../traces/document/execution-types.ts'
 import { writeTrace } from '../../traces/document/format.ts'
@@ -34,8 +36,13 @@ export function traceView(replayed: Replay | Drawable, drawn: Drawable = drawabl
     })),
     properties: 'program' in replayed ? stripsOf(replayed) : recordedStrips(drawn),
     loop: trace.loop ?? null,
-    exports: { json: writeTrace(selfContained(drawn)), mmd: traceMermaid(replayed), 'itf.json': traceItf(drawn) },
+    exports: { ...exportTrace(writeTrace(selfContained(drawn))), mmd: traceMermaid(replayed), 'itf.json': traceItf(drawn) },
   }
+}
+
+/** A page contains no secrets, and a redacted trace would not replay, so a trace with a secret is not offered. */
+function exportTrace(json: string): TraceView['exports'] {
+  return redact(json) === json ? { json } : {}
 }
 
 /** Builds the view of an executed trace, without properties or exports. */

@@ -1,4 +1,5 @@
 /** Exports a trace as a Mermaid sequence diagram, for embedding in Markdown. */
+import { redact } from '../../core/redact.ts'
 import { escapeInvisible } from '../../core/text/characters.ts'
 import { paint, span, wrap } from '../../core/text/text.ts'
 import { type Drawable, drawable, includeFailedStep } from '../drawing/drawable.ts'
@@ -79,5 +80,5 @@ function contentText({ slot, sign, argument }: SlotChange): string[] {
  * leading `wrap:`. Other colons are left alone, so that `{term: 1}` stays readable in the source.
  */
 function escapeMermaid(text: string): string {
-  return escapeInvisible(text).replace(/[#;<>%"&$]|:(?! )|(?<=wrap):/gi, (sign) => `#${sign.codePointAt(0)};`)
+  return escapeInvisible(redact(text)).replace(/[#;<>%"&$]|:(?! )|(?<=wrap):/gi, (sign) => `#${sign.codePointAt(0)};`)
 }

@@ -1,4 +1,5 @@
 import { UserError } from '../../core/errors.ts'
+import { redact } from '../../core/redact.ts'
 import { clip } from '../../core/text/text.ts'
 
 /** One line of a conversation with a driver: `→` was sent to it, and `←` was received from it. */
@@ -21,7 +22,11 @@ export function createDriverError(command: string, { problem, remedy, exchanges 
   const section = (title: string, lines: readonly string[], max: number): string[] =>
     lines.length === 0
       ? []
-      : [`${title}:`, ...(lines.length > max ? ['  ...'] : []), ...lines.slice(-max).map((line) => `  ${clip(line, maxLineWidth)}`)]
+      : [
+          `${title}:`,
+          ...(lines.length > max ? ['  ...'] : []),
+          ...lines.slice(-max).map((line) => `  ${clip(redact(line, [command]), maxLineWidth)}`),
+        ]
   const quoted = Object.entries(exchanges).flatMap(([title, lines]) =>
     section(
       title,
@@ -30,6 +35,6 @@ export function createDriverError(command: string, { problem, remedy, exchanges 
     ),
   )
   const logged = stderr.trim() === '' ? ['stderr: empty'] : section('stderr', stderr.trimEnd().split(/\r?\n/), maxStderrLines)
-  const summary = `driver \`${clip(command, 120)}\` ${problem}; ${remedy}`.replace(/\s*\n\s*/g, ' ')
+  const summary = `driver \`${clip(redact(command, [command]), 120)}\` ${redact(problem, [command])}; ${remedy}`.replace(/\s*\n\s*/g, ' ')
   return new UserError('bad-driver', [summary, ...quoted, ...logged].join('\n'))
 }

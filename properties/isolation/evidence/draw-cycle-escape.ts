@@ -1,9 +1,10 @@
-/** Escapes arbitrary text for Graphviz and Mermaid labels. */
+/** Redacts and escapes arbitrary text for Graphviz and Mermaid labels. */
+import { redact } from '../../../core/redact.ts'
 
 /** Escapes text for a field of a double-quoted record label, so that it cannot end the string or the field, or be parsed as a port. */
 export function escapeDot(text: string): string {
   return (
-    text
+    redact(text)
       // Graphviz interprets HTML entities in labels.
       .replaceAll('&', '&amp;')
       .replace(/[\\"{}|<>]/g, '\\$&')
@@ -18,5 +19,5 @@ export function escapeDot(text: string): string {
  * `:`, `#` and `;`, because Mermaid matches styles with regular expressions before it parses.
  */
 export function escapeMermaid(text: string): string {
-  return text.replace(/[^\p{L}\p{M}\p{N} .,=/…-]/gu, (character) => `#${character.codePointAt(0)};`)
+  return redact(text).replace(/[^\p{L}\p{M}\p{N} .,=/…-]/gu, (character) => `#${character.codePointAt(0)};`)
 }
