@@ -35,7 +35,14 @@ describe('checkRaces', () => {
     const again = await raceOf(checkRaces({ ...twice((counter) => counter.racy()), replay: found.replay }))
     expect([again.message, again.schedules]).toEqual([found.message, 1])
     const fixed = await checkRaces({ ...twice((counter) => counter.atomic()), replay: found.replay })
-    expect(fixed).toMatchObject({ schedules: 1, exhausted: false, notes: [expect.stringContaining('does not fit')] })
+    expect(fixed).toMatchObject({ exhausted: true, warnings: [expect.stringContaining('does not fit this code, so the whole search ran')] })
+  })
+
+  it('runs the whole search if a replay string does not fit, and one schedule if it fits with any marks', async () => {
+    const options = twice((counter) => counter.racy())
+    expect((await raceOf(checkRaces({ ...options, replay: 'aa' }))).message).toContain('the whole search ran')
+    for (const replay of ['aaaaabbbbb', 'aaaaabbbbb~^@*%'])
+      expect(await checkRaces({ ...options, replay })).toMatchObject({ schedules: 1, warnings: [] })
   })
 
   it('reports a lost update across hundreds of sleeps', { tags: 'slow' }, async () => {

@@ -17,7 +17,7 @@ import type { Run } from './scheduler/run.ts'
 import { createFakeTimersError } from './scheduler/runtime.ts'
 import type { SchedulingStrategy } from './scheduler/types.ts'
 import { describeRemainder, runSearchParts } from './search/plan.ts'
-import { ReplayStrategy } from './search/replay-string.ts'
+import { parseReplay, ReplayStrategy } from './search/replay-string.ts'
 import { simplifySchedule } from './search/simplify.ts'
 import { chooseOldest } from './search/strategies.ts'
 import { withExecutor } from './search-queue.ts'
@@ -60,7 +60,7 @@ async function searchCalls(given: GivenRaceOptions, callerFiles: readonly string
   return withExecutor(watched, callerFiles, async (executor) => {
     const found = await new RaceSearch(options, executor, coverage).run().catch((error: unknown) => {
       if (!(error instanceof ElapsedTimeError)) throw error
-      executor.movingTime.forbid()
+      executor.clock.isMoving = executor.clock.hasMoved = false
       coverage.untested.add(
         'Time stood still between steps, because the serial outcomes differ if it moves; give check or observe to let it move.',
       )
@@ -142,7 +142,8 @@ class RaceSearch {
     const { replay, separate, schedules: budget, requireExhaustive } = this.#options
     const { run: first } = await this.#oracle.warmUp()
     await this.#oracle.runSerialOrders()
-    if (replay !== undefined) return this.#runReplay(replay)
+    const replayed = replay === undefined ? undefined : await this.#runReplay(parseReplay(replay) as string)
+    if (replayed !== undefined) return replayed
     this.#deadlineMs = elapsedMs() + (this.#options.timeMs ?? Number.POSITIVE_INFINITY)
 
     const maxSchedules = budget ?? raceDefaults.schedules
@@ -192,13 +193,14 @@ class RaceSearch {
     return { ...(await this.#coverage.conclude(searched, this.#oracle)), samples: this.#samples }
   }
 
-  async #runReplay(replay: string): Promise<RaceSearchResult | RaceReport> {
+  /** Runs the schedule of a replay string. It returns `undefined` if the string does not fit, and the similar schedule has passed. */
+  async #runReplay(replay: string): Promise<RaceSearchResult | RaceReport | undefined> {
     const failure = await this.#attempt(new ReplayStrategy(replay), { startsTogether: replay.startsWith('+') })
+    const execution = this.#last as RaceExecution
+    if (failure === null && execution.replay !== replay) return void this.#coverage.abandonReplay()
     this.#count(failure, false)
     if (this.#found !== undefined) return this.#explain(this.#found)
-    await this.#oracle.recheckRefusals(this.#last as RaceExecution)
-    if (this.#last?.replay !== replay)
-      this.#coverage.assumptions.add('The replay string does not fit this code, so a similar schedule was run.')
+    await this.#oracle.recheckRefusals(execution)
     return this.#coverage.conclude({ schedules: 1, exhausted: false }, this.#oracle)
   }
 
@@ -280,6 +282,7 @@ class RaceSearch {
     const hasEarlyExpiry = run.log.some(({ text }) => / expires early\b/.test(text))
     const notes = [
       ...firstNotes,
+      ...this.#coverage.listReplayNotes(),
       ...(hasEarlyExpiry
         ? ['A key expires early here, as it does if a call pauses or the key is old. Set maxPause: 0 to rule that out.']
         : []),

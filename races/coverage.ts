@@ -23,6 +23,8 @@ const missingOpportunities: Readonly<Record<RaceFaultKind, string>> = {
   replicaLag: 'no query that fits it ran on a read-only connection after a commit',
 }
 
+const unfitReplay = 'The replay string does not fit this code, so the whole search ran; remove replay.'
+
 type CaveatOptions = Pick<AnyRaceOptions, 'check' | 'observe' | 'replay' | 'separate'>
 
 /** The blind spots that the scheduler and the adapters have recorded in the runs of a search. */
@@ -33,18 +35,32 @@ export class RunCaveats {
   /** Sentences about the unchecked assumptions of the search, which a pass prints as warnings. */
   readonly assumptions: Set<string> = new Set()
   readonly uncontrolled: Set<string> = new Set()
+  /** Whether only the schedule of the option `replay` runs. */
+  protected isReplay: boolean
   readonly #options: CaveatOptions
   readonly #unseen: Set<string> = new Set()
   readonly #connections: SharedConnections = new SharedConnections()
 
   constructor(options: CaveatOptions) {
     this.#options = options
+    this.isReplay = options.replay !== undefined
+  }
+
+  /** Records that the whole search runs in place of a replay. */
+  abandonReplay(): void {
+    this.isReplay = false
+    this.assumptions.add(unfitReplay)
+  }
+
+  /** Returns the note for the report of a race, if the replay was abandoned. */
+  listReplayNotes(): string[] {
+    return this.assumptions.has(unfitReplay) ? [unfitReplay] : []
   }
 
   add(run: ManagedRun): void {
-    const { check, observe, replay, separate } = this.#options
+    const { check, observe, separate } = this.#options
     // A single schedule cannot show that a pool has no other connection.
-    if (replay === undefined && !separate) this.#connections.add(run)
+    if (!this.isReplay && !separate) this.#connections.add(run)
     for (const note of run.notes) this.notes.add(note)
     if (check === undefined && observe === undefined && !probeHost().updatesImports)
       this.untested.add(`Changes to files may have gone unnoticed, because ${describeHostLimit('functions that are imported by name')}.`)
@@ -131,9 +147,9 @@ export class SearchCoverage extends RunCaveats {
     searched: Pick<RaceSearchResult, 'schedules' | 'exhausted' | 'serverOrders'>,
     oracle: SerialOracle,
   ): Promise<RaceSearchResult> {
-    const { faults = {}, replay, check, observe, requireExhaustive } = this.#options
+    const { faults = {}, check, observe, requireExhaustive } = this.#options
     const uncontrolled = [...this.uncontrolled]
-    const unused = replay === undefined ? faultKinds.filter((kind) => faults[kind] && !this.#offeredFaults.has(kind)) : []
+    const unused = this.isReplay ? [] : faultKinds.filter((kind) => faults[kind] && !this.#offeredFaults.has(kind))
     const gaps = [
       ...this.listGaps(oracle.unseen),
       ...unused.map((kind) => `The fault ${kind} was never injected, because ${missingOpportunities[kind]}.`),

@@ -5,7 +5,7 @@ import { rejectingSignalRule, type SharedCheckOptions, sharedOptionRules } from 
 import { badOption } from '../core/errors.ts'
 import { booleanRule, functionRule, type OptionRule, type OptionRules, validateOptions } from '../core/options.ts'
 import type { RaceFaultKind, RaceFaults } from './scheduler/faults.ts'
-import { replayPattern } from './search/replay-string.ts'
+import { parseReplay } from './search/replay-string.ts'
 
 /** The calls that run concurrently, by name. Each receives what `setup` returned. */
 export type RaceCalls<App> = Readonly<Record<string, (app: App) => unknown>>
@@ -56,7 +56,10 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> extends SharedCh
   readonly recover?: (app: App) => unknown
   /** Releases what `setup` created. It runs after every schedule. */
   readonly teardown?: (app: App) => unknown
-  /** Runs only the schedule that this string, the `replay` of a `RaceError`, describes. The other options must be unchanged. */
+  /**
+   * Runs only the schedule that this string, the `replay` of a `RaceError`, describes. If the string no longer fits the code, the whole
+   * search runs, and the result has a warning that says so.
+   */
   readonly replay?: string
   /**
    * The maximum number of schedules of the systematic search. Without this option, it runs at most 1,000, and a large one ends sooner,
@@ -195,7 +198,7 @@ function validateCombination(options: AnyRaceOptions): void {
     if (check !== undefined && value) fail(`${name} is for the comparison with serial orders, which check replaces; remove one`)
   if (options.recover !== undefined && Object.hasOwn(calls, recoveryName))
     fail(`calls.${recoveryName} has the name of an option; rename it`)
-  if (replay !== undefined && (typeof replay !== 'string' || replay === '' || !replayPattern.test(replay)))
+  if (replay !== undefined && (typeof replay !== 'string' || !parseReplay(replay)))
     fail(`${JSON.stringify(replay)} is not a replay string; copy it from the report, as in replay: 'aabba'`)
   if (replay !== undefined && options.requireExhaustive)
     fail('replay runs one schedule, which cannot be exhaustive; remove requireExhaustive')

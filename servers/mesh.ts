@@ -23,7 +23,7 @@ export class LinkProxies {
     return new LinkProxies(links, ports)
   }
 
-  /** Returns a view of the same links in which node `i` is the former node `order[i]`. */
+  /** Returns a view of the same links in which node `i` is node `order[i]` of this view. */
   renumbered(order: readonly number[]): LinkProxies {
     const of = <T>(table: readonly (readonly (readonly T[])[])[]): readonly (readonly (readonly T[])[])[] =>
       order.map((from) => order.map((to) => table[from]?.[to] ?? []))

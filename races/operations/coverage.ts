@@ -57,8 +57,7 @@ export class OperationsCoverage extends RunCaveats {
    * @throws Error if `failOnWarning` is not met
    */
   conclude(executor: ScenarioExecutor, judge: ScenarioJudge, findings: FindingSet): RaceOperationsResult {
-    const { scenarios, schedules } = this
-    const isReplay = this.#plan.replay !== undefined
+    const { scenarios, schedules, isReplay } = this
     if (!isReplay) this.#requireChecked(judge)
     const { teardownFailure } = executor
     if (teardownFailure !== undefined && findings.all.length === 0) throw teardownFailure.error

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, expectTypeOf, it } from 'vitest'
 import { abortSignal, advanceClock, checkRaces, criticalSection, uniqueNumber } from '../../api/races.ts'
 import { register } from '../../properties/index.ts'
-import { resolveOperationsOptions } from './options.ts'
+import { type GivenOperationsOptions, resolveOperationsOptions } from './options.ts'
 import { createCall } from './profile.ts'
 import { createScenario, decodeReplay, encodeReplay } from './scenario.ts'
 
@@ -26,7 +26,6 @@ it.each([
   [{ reference: register }, 'has no operation "get"'],
   [{ replay: 'aabb' }, 'is not a replay string of operations'],
   [{ replay: 'o1;|get(0)|get(' }, 'is not a replay string of operations'],
-  [{ replay: 'o1;|get(1)|;;a' }, 'replay needs the operation get with the arguments'],
 ])('rejects the options %o', (options, message) => expect(checkRaces({ ...valid, ...options } as never)).rejects.toThrow(message))
 
 it('rejects helpers that are misused', () => {
@@ -46,6 +45,16 @@ it('decodes a replay string whatever the names are', () => {
       expect(decodeReplay(replay, operations)).toEqual({ scenario, schedule: 'aB2!b' })
     }),
   )
+})
+
+it.each([
+  ['an operation is gone', 'o1;|put()|;;a'],
+  ['a value is gone', 'o1;|get(1)|;;a'],
+  ['the steps differ', 'o1;|get(0)|;;aaaaaa'],
+])('runs the whole search in place of a replay if %s', async (_, replay) => {
+  const { scenarios, warnings } = await checkRaces({ ...valid, replay, schedules: 30 } as never as GivenOperationsOptions)
+  expect(scenarios).toBeGreaterThan(1)
+  expect(warnings).toContainEqual(expect.stringContaining('so the whole search ran'))
 })
 
 it('passes each source its own type and values', { tags: 'slow' }, async () => {

@@ -4,7 +4,7 @@
  * Its fields are the version, the parts, the faults and the schedule; see search/replay-string.ts for the last.
  */
 import { badOption } from '../../core/errors.ts'
-import { replayPattern } from '../search/replay-string.ts'
+import { parseReplay } from '../search/replay-string.ts'
 import type { ArgumentPath } from './arguments.ts'
 import type { ResolvedOperation } from './options.ts'
 
@@ -87,30 +87,43 @@ export function encodeReplay({ prefix, clients, suffix, failures, hasEarlyTimers
   return ['o1', parts.join('|'), [...faults, ...(hasEarlyTimers ? ['timers'] : [])], schedule].join(';')
 }
 
-/** @throws UserError `bad-option` if the string is malformed, or names an operation or a value that the test lacks */
-export function decodeReplay(replay: string, operations: readonly ResolvedOperation[]): { scenario: ObjectScenario; schedule: string } {
-  const text = String(replay).trim()
-  const [, parts = '', faults = '', schedule = ''] = text.split(';')
-  const decodeCall = ([, name = '', list = '', mark]: RegExpMatchArray): ScenarioCall => {
+/** Captures the calls, the faults and the schedule of a replay string. */
+const replayPattern = /^o1;((?:[\w%]*\([\d,-]*\)!?|\|)*);((?:(?:[\w%]*=\d+!?|timers)(?:,|(?=;)))*);(.*)$/
+
+/** The contents of a replay string. */
+export interface ScenarioReplay {
+  readonly scenario: ObjectScenario
+  readonly schedule: string
+}
+
+/**
+ * Decodes a replay string. It returns `undefined` if the string names an operation or a value that the test lacks.
+ * @throws UserError `bad-option` if the string is malformed
+ */
+export function decodeReplay(replay: string, operations: readonly ResolvedOperation[]): ScenarioReplay | undefined {
+  const [, parts = '', faults = '', choices = ''] = replayPattern.exec(String(replay).trim()) ?? []
+  const schedule = parseReplay(choices)
+  const groups = parts.split('|')
+  if (schedule === undefined || groups.length < 2 || groups.length > maxClients + 2)
+    throw badOption(`checkRaces: ${JSON.stringify(replay)} is not a replay string of operations; copy the whole string from the report`)
+  let fits = true
+  const decodeCall = ([, name = '', list = '', mark]: RegExpMatchArray): ScenarioCall[] => {
     const operation = operations.find((one) => one.name === unescapeName(name))
     const args = list === '' ? [] : list.split(',').map((path) => path.split('-').map(Number))
     if (operation?.domains.length === args.length && args.every((path, index) => operation.domains[index]?.find(path)))
-      return { operation, args, id: 0, isAborted: mark === '!' }
-    throw badOption(
-      `checkRaces: replay needs the operation ${name} with the arguments that it had in the report; restore it, or remove replay`,
-    )
+      return [{ operation, args, id: 0, isAborted: mark === '!' }]
+    fits = false
+    return []
   }
-  const [prefix = [], ...clients] = parts.split('|').map((part) => [...part.matchAll(/([\w%]*)\(([\d,-]*)\)(!?)/g)].map(decodeCall))
+  const [prefix = [], ...clients] = groups.map((group) => [...group.matchAll(/([\w%]*)\(([\d,-]*)\)(!?)/g)].flatMap(decodeCall))
   const suffix = clients.pop() ?? []
   const failures = [...faults.matchAll(/([\w%]*)=(\d+)(!?)/g)].map(([, name = '', occurrence, mark]) => ({
     name: unescapeName(name),
     occurrence: Number(occurrence),
     isImmediate: mark === '!',
   }))
-  const scenario = createScenario({ prefix, clients, suffix, failures, hasEarlyTimers: faults.endsWith('timers') })
-  if (encodeReplay(scenario, schedule) !== text || !replayPattern.test(schedule) || clients.length > maxClients)
-    throw badOption(`checkRaces: ${JSON.stringify(replay)} is not a replay string of operations; copy the whole string from the report`)
-  return { scenario, schedule }
+  if (!fits) return undefined
+  return { scenario: createScenario({ prefix, clients, suffix, failures, hasEarlyTimers: faults.endsWith('timers') }), schedule }
 }
 
 /** Escapes all punctuation, so that a name can neither end a field nor the quotes around the string. */

@@ -31,7 +31,7 @@ import {
 } from './options.ts'
 import { createCall, ObjectProfile } from './profile.ts'
 import { describeFindings, type LocatedFinding, outlineSearch } from './report.ts'
-import { createScenario, decodeReplay, encodeReplay, formatScenarioCall, type ObjectScenario } from './scenario.ts'
+import { createScenario, decodeReplay, encodeReplay, formatScenarioCall, type ObjectScenario, type ScenarioReplay } from './scenario.ts'
 import type { CallRecord } from './scenario-run.ts'
 import { type ShrinkCandidate, shrinkFailure } from './shrink.ts'
 import type { Symptom } from './symptoms.ts'
@@ -118,9 +118,8 @@ class OperationsSearch {
     this.#deadlineMs = elapsedMs() + (plan.timeMs ?? Number.POSITIVE_INFINITY)
   }
 
-  async run(
-    replay: { readonly scenario: ObjectScenario; readonly schedule: string } | undefined,
-  ): Promise<RaceOperationsResult | RaceFailure> {
+  /** @param replay the decoded option `replay`, if it is given and has only operations and values of this test */
+  async run(replay: ScenarioReplay | undefined): Promise<RaceOperationsResult | RaceFailure> {
     this.#executor.watchdog.describe(['The operations were running one at a time.'])
     // The first run opens connections, loads modules, and shows which I/O the object has.
     const sequence = createScenario({ prefix: this.#plan.operations.map((operation) => createCall(operation)) })
@@ -128,9 +127,14 @@ class OperationsSearch {
     this.#executor.resetDate()
     const early = await this.#executor.runScenario(sequence, new ReplayStrategy(''))
     await this.#profile.learn()
-    await (replay === undefined ? this.#searchAll() : this.#replay(replay.scenario, replay.schedule)).catch((error: unknown) =>
-      this.#noteInterruption('finish', error),
-    )
+    let isReplayed = false
+    try {
+      isReplayed = replay !== undefined && (await this.#replay(replay))
+      if (!isReplayed && this.#plan.replay !== undefined) this.#coverage.abandonReplay()
+      if (!isReplayed) await this.#searchAll()
+    } catch (error) {
+      this.#noteInterruption('finish', error)
+    }
     const located: LocatedFinding[] = []
     for (const finding of this.#findings.unaccepted)
       try {
@@ -139,10 +143,11 @@ class OperationsSearch {
         this.#noteInterruption('repeat a run to locate its steps', error)
         located.push({ ...finding, closest: undefined, hasRecurred: true })
       }
-    if (located.length === 0 && replay === undefined) await this.#requireSameSuccesses(early)
+    if (located.length === 0 && !isReplayed) await this.#requireSameSuccesses(early)
     if (located.length === 0) return this.#coverage.conclude(this.#executor, this.#judge, this.#findings)
     const rest = this.#hasEnoughFindings() ? ['The search stopped at these findings, so there may be more.'] : []
     return describeFindings(located, [
+      ...this.#coverage.listReplayNotes(),
       ...rest,
       ...[...this.#findings.crowded.keys()].map((trigger) => `There may be more findings that involve ${trigger}.`),
       ...this.#interruptions,
@@ -327,18 +332,21 @@ class OperationsSearch {
     return replayed ?? (needsSearch ? this.#searchSchedules(attempt, this.#countRuns(scenario, 'shrunk'), 0, isOver) : null)
   }
 
-  async #replay(scenario: ObjectScenario, schedule: string): Promise<void> {
+  /** Runs the schedule of a replay string. It returns `false` if the string does not fit. */
+  async #replay({ scenario, schedule }: ScenarioReplay): Promise<boolean> {
     this.#announce(scenario)
-    this.#coverage.scenarios++
     for (let failures = 0; failures < maxFailuresPerScenario; failures++) {
       const execution = await this.#executor.runScenario(scenario, new ReplayStrategy(schedule))
-      if (failures === 0) this.#coverage.addExecution(execution)
-      if (execution.schedule !== schedule || execution.steps.injectedFailures.length < scenario.failures.length)
-        this.#coverage.assumptions.add('The replay string does not fit this code, so a similar schedule was run.')
+      if (failures === 0) {
+        if (execution.schedule !== schedule || execution.steps.injectedFailures.length < scenario.failures.length) return false
+        this.#coverage.scenarios++
+        this.#coverage.addExecution(execution)
+      }
       const failure = await this.#findNewFailure(execution, (symptom) => !this.#findings.explains(scenario, symptom))
-      if (failure === null) return
+      if (failure === null) break
       await this.#examine(failure, false)
     }
+    return true
   }
 
   /** Repeats the run of a finding and its closest order, to record their source locations and results. */

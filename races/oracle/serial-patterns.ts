@@ -132,7 +132,7 @@ export class SerialPatterns {
       const repeated = await repeat()
       samples.varied.push(repeated)
       const pattern = addSample(repeated)
-      const hasTimeMoved = this.#executor.movingTime.isSet
+      const hasTimeMoved = this.#executor.clock.hasMoved
       if (!hasCheck && hasTimeMoved && pattern.hasVaryingFraction) throw new ElapsedTimeError()
       const matchesPrevious = (): boolean => this.matches(pattern, previous, ignoresResults)
       if (hasCheck || matchesPrevious()) return
@@ -198,13 +198,13 @@ export class SerialPatterns {
     const known = candidates.filter(({ name }) => this.varying.get(name) !== undefined)
     if (this.widen(this.#selectDiffering(known, outcomes), false)) return true
     // A field that depends on elapsed time can still be compared if time stands still, so it must not count as varying.
-    const { movingTime } = this.#executor
-    const { isAllowed } = movingTime
-    movingTime.isAllowed = false
+    const { clock } = this.#executor
+    const { isMoving } = clock
+    clock.isMoving = false
     try {
       return this.widen(await this.selectVarying(candidates, [], repeat), pattern.listCrossedPaths(previous).length > 0)
     } finally {
-      movingTime.isAllowed = isAllowed
+      clock.isMoving = isMoving
     }
   }
 

@@ -107,7 +107,7 @@ describe('a polling worker', () => {
       return store
     }
     const calls = { ann: (store: Store) => addUser(store, 'ann').then(() => store.count++) }
-    const result = await checkRaces({ setup, calls, check: ({ welcomed }) => welcomed['ann'], replay: 'aaa*' })
+    const result = await checkRaces({ setup, calls, check: ({ welcomed }) => welcomed['ann'], replay: 'aaa___________________________' })
     expect(result.schedules).toBe(1)
   })
 
@@ -120,11 +120,6 @@ describe('a polling worker', () => {
   it('is reported as untested if its period is too long', async () => {
     const result = await checkRaces({ setup: pollEvery(60_000, welcomeNext), calls: { ann: signUpTooEarly }, observe })
     expect(result).toMatchObject({ warnings: [], untested: [expect.stringContaining('Background timers of over 10 s')] })
-  })
-
-  it('does not run after the calls under a replay string without its mark', async () => {
-    const options = { setup: pollEvery(900, welcomeNext), calls: { ann: signUp('ann') }, replay: 'aaaaa' }
-    expect((await checkRaces({ ...options, check: ({ jobs }) => jobs.length === 1 })).warnings).toEqual([])
   })
 })
 

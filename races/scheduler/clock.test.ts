@@ -99,11 +99,10 @@ describe('time between steps', () => {
     expect(await checkRaces(createDigest(true))).toMatchObject({ exhausted: true, warnings: [], untested: [] })
   })
 
-  it('stands still under a replay string without its mark', async () => {
+  it('moves under a replay string', async () => {
     const read = async (dates: Set<number>) => step().then(() => dates.add(Date.now()))
     const options = twice(() => new Set<number>(), read)
-    expect((await checkRaces({ ...options, replay: 'aaabbb', check: ({ size }) => size === 1 })).warnings).toEqual([])
-    expect((await checkRaces({ ...options, replay: 'aaabbb@', check: ({ size }) => size === 2 })).warnings).toEqual([])
+    expect((await checkRaces({ ...options, replay: 'aaabbb', check: ({ size }) => size === 2 })).warnings).toEqual([])
   })
 
   it('never goes back from one schedule to the next', async () => {
@@ -111,7 +110,7 @@ describe('time between steps', () => {
     async function read() {
       for (let i = 0; i < 2; i++) await step().then(() => dates.push(Date.now()))
     }
-    await checkRaces({ ...twice(() => dates.push(Date.now()), read), check: () => true, replay: 'aaaaabbbbb@' })
+    await checkRaces({ ...twice(() => dates.push(Date.now()), read), check: () => true, replay: 'aaaaabbbbb' })
     expect(dates).toEqual(dates.toSorted((a, b) => a - b))
   })
 

@@ -12,12 +12,9 @@ import { badOption } from '../../core/errors.ts'
 import { clip } from '../../core/text/text.ts'
 import type { VirtualClock } from '../../runtime/clocks.ts'
 import { realDateNow, waitUntilDate } from '../../runtime/real-time.ts'
-import type { ReplayFeature } from './types.ts'
 
 /** The way in which time moves between the steps of a run. */
 export interface ClockMotion {
-  /** Whether time moves at all. If it does not, only timers advance the clocks. */
-  readonly feature: ReplayFeature
   /** The least difference between the dates that two steps read. Its excess over 1 ms is also added to the time of timers and databases. */
   readonly tickMs: number
   /** Whether an earlier run of the search has used a database with a real clock. */
@@ -66,6 +63,8 @@ export class RaceClock implements VirtualClock {
   driftMs = 0
   /** The number of steps that have read the date. */
   ticks = 0
+  /** Whether code has read a clock that moves between steps. */
+  hasMoved = false
   /** Whether a statement has reached a database with a real clock. */
   hasDatabase = false
   /** Whether a statement has followed a reading that was too far in the future to wait for. */
@@ -87,7 +86,7 @@ export class RaceClock implements VirtualClock {
   /** @param readVirtualMs returns the time that timers have skipped since the start of the calls */
   constructor(readVirtualMs: () => number, motion: ClockMotion | undefined) {
     this.#readVirtualMs = readVirtualMs
-    this.#motion = motion?.feature.isAllowed ? motion : undefined
+    this.#motion = motion
   }
 
   /** Starts the clocks at a date, or at that of the test's mock. */
@@ -105,7 +104,8 @@ export class RaceClock implements VirtualClock {
   }
 
   get uptimeMs(): number {
-    const steps = this.#motion?.feature.admit() ? this.#steps * this.#motion.tickMs : 0
+    this.hasMoved ||= this.#motion !== undefined
+    const steps = this.#steps * (this.#motion?.tickMs ?? 0)
     return this.#monotonicMs + offsetsMs.uptime + steps * uptimeStepMs
   }
 
@@ -116,7 +116,8 @@ export class RaceClock implements VirtualClock {
 
   /** Returns a date that is later than those of all earlier steps. */
   readDate(): number {
-    if (!this.#isReadInStep && this.#finalLeadsMs === undefined && this.#motion?.feature.admit()) {
+    if (!this.#isReadInStep && this.#finalLeadsMs === undefined && this.#motion !== undefined) {
+      this.hasMoved = true
       const followsRealTime = this.#mayLagRealTime && this.mockOffsetMs === undefined
       const earliestMs = Math.max(this.#latest.dateMs + 1, followsRealTime ? realDateNow() + roundingMs : 0)
       this.driftMs += Math.max(0, earliestMs - this.peekDate()) + this.#motion.tickMs - 1

@@ -33,7 +33,7 @@ function searchSignUps(wait: () => unknown, { hasQuery = true, checksAgain = fal
 /** Expects the wait to be exactly one step of each call, besides its start. */
 async function expectOneStep(wait: () => unknown) {
   const { replay } = await searchSignUps(wait, { hasQuery: false }).catch((error) => error)
-  expect(replay).toMatch(/^[ab]{4}\^$/)
+  expect(replay).toMatch(/^[ab]{4}$/)
   await expect(searchSignUps(wait, { hasQuery: false, replay })).rejects.toMatchObject({
     replay,
     message: expect.stringContaining('waits for'),
@@ -80,11 +80,6 @@ it('repeats its runs if a database client authenticates in only some of them', a
   let count = 0
   const wait = () => (count++ % 3 === 0 ? authenticate().then(hash) : hash())
   await expectOneStep(wait)
-})
-
-it('keeps a hash within its step if the replay string has no mark', async () => {
-  const replay = 'aaabbbbbaa'
-  await expect(searchSignUps(() => hash().then(() => query()), { replay })).rejects.toMatchObject({ replay })
 })
 
 it('names the results of a long loop as uncontrolled', async () => {

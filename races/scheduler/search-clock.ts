@@ -3,7 +3,6 @@ import { listCallerFiles } from '../../runtime/caller-files.ts'
 import { realDateNow, waitUntilDate } from '../../runtime/real-time.ts'
 import { findCreator } from './call-sites.ts'
 import { type ClockMotion, maxLeadMs, type RaceClock } from './clock.ts'
-import type { ReplayFeature } from './types.ts'
 
 /**
  * The files of clients, pools and loggers that read the date only to time their own work. Their readings follow the timers alone, because
@@ -20,30 +19,30 @@ const maxAlignedMs = 400
  * windows of a rate limiter, and a run that crossed into the next second would differ from the others by chance.
  */
 export class SearchClock {
-  readonly #feature: ReplayFeature
+  /** Whether time moves between the steps of further runs. If not, only timers advance the clocks. */
+  isMoving = true
+  /** Whether a run has read a clock that moves between steps. */
+  hasMoved = false
   #hasDatabase = false
   /** The real date at which the current run began its `setup`. */
   #beganMs = 0
   /** The time from `setup` to the last reading in the previous run, or 0 if that run read no date. */
   #spanMs = 0
 
-  constructor(feature: ReplayFeature) {
-    this.#feature = feature
-  }
-
   /** Waits for the next second if the run would probably not fit into this one, and returns the settings of the run's clock. */
-  async beginRun(tickMs: number): Promise<ClockMotion> {
+  async beginRun(tickMs: number): Promise<ClockMotion | undefined> {
     if (this.#spanMs < maxAlignedMs) await waitUntilDate(roundToSecond(realDateNow() + 2 * this.#spanMs))
     this.#beganMs = realDateNow()
-    return { feature: this.#feature, tickMs, hasDatabase: this.#hasDatabase, isStopwatchReading }
+    return this.isMoving ? { tickMs, hasDatabase: this.#hasDatabase, isStopwatchReading } : undefined
   }
 
   /**
    * Waits for the real clock to pass a run's readings, since generators of IDs may refuse a clock that goes back.
    * @returns whether the run has crossed into another second, and would probably not do so again
    */
-  async endRun({ startMs, mockOffsetMs, driftMs, hasDatabase }: RaceClock): Promise<boolean> {
+  async endRun({ startMs, mockOffsetMs, driftMs, hasDatabase, hasMoved }: RaceClock): Promise<boolean> {
     const lastMs = startMs + driftMs
+    this.hasMoved ||= hasMoved
     this.#hasDatabase ||= hasDatabase
     if (mockOffsetMs !== undefined) return false
     this.#spanMs = driftMs === 0 ? 0 : lastMs - this.#beganMs

@@ -42,14 +42,6 @@ export interface PollQuestion {
 
 export type RunQuestion = ExpiryQuestion | FaultQuestion | PollQuestion
 
-/** A behaviour that the replay strings of earlier versions were recorded without; see search/replay-string.ts. */
-export interface ReplayFeature {
-  /** Whether runs may have the behaviour. */
-  readonly isAllowed: boolean
-  /** Returns `isAllowed`, and marks the search's replay strings if it is true. Call it only when the behaviour is about to show. */
-  admit(): boolean
-}
-
 /**
  * Returns whether a timer of a client or pool is virtual, as those of the application are.
  * @param caller the file that starts the timer

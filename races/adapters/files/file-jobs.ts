@@ -1,6 +1,6 @@
 /**
  * Splits the file jobs of Node 26 into system calls. A job, such as that of `writeFile`, makes several system calls on another thread. Other
- * code can still run between them, so each must be a step. They are the calls that earlier versions make, which keeps replay strings portable.
+ * code can still run between them, so each must be a step. They are the calls that Node 24 makes, so a replay string fits both.
  *
  * A job that is not split runs as usual, and is reported as uncontrolled.
  */

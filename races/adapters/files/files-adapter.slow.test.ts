@@ -175,17 +175,6 @@ describe('files', () => {
     })
     await raceOf(search((file) => writeFile(`${file}.${randomUUID()}`, 'new')))
   })
-
-  it('leaves file system calls unscheduled in a replay string that has no steps for them', async () => {
-    let count = 0
-    const [get, set] = [controlled(async () => count), controlled(async (value: number) => (count = value))]
-    const options = inDirectory(async (file) => (await readFile(file)) && set((await get()) + 1))
-    const setup = () => {
-      count = 0
-      return options.setup()
-    }
-    expect((await raceOf(checkRaces({ ...options, setup, replay: 'aaabbbbbaa' }))).replay).toBe('aaabbbbbaa')
-  })
 })
 
 describe('the steps of a file function, on every version of Node', () => {
@@ -203,14 +192,14 @@ describe('the steps of a file function, on every version of Node', () => {
   }
 
   it.each<[string, (file: string) => Promise<unknown>, (file: string, text: string) => Promise<void>, string]>([
-    ['promises', readFile, writeFile, 'aaaaaaabbbbbbbbbaa~'],
-    ['saved callback functions', saved.read, saved.write, 'aaaaabbbbbbbaa~'],
-    ['appends', saved.read, saved.append, 'aaaaabbbbbbbaa~'],
+    ['promises', readFile, writeFile, 'aaaaaaabbbbbbbbbaa'],
+    ['saved callback functions', saved.read, saved.write, 'aaaaabbbbbbbaa'],
+    ['appends', saved.read, saved.append, 'aaaaabbbbbbbaa'],
     [
       'flags and a signal',
       (file) => saved.read(`${file}-new`, { flag: 'a+' }),
       (file, text) => saved.write(`${file}-new`, text, { flag: 'r+', signal: new AbortController().signal }),
-      'aaaaabbbbbbbaa~',
+      'aaaaabbbbbbbaa',
     ],
   ])('give one replay string for a lost update with %s', async (_, read, write, replay) => {
     const grow = async (file: string) => write(file, `${await read(file)}x`)
@@ -228,11 +217,11 @@ describe('the steps of a file function, on every version of Node', () => {
   })
 
   it.each<[string, (file: string) => unknown, string]>([
-    ['rm', (file) => fs.promises.rm(`${file}-tree`, recursive), `aaaaab${'a'.repeat(22)}~`],
-    ['cp', (file) => fs.promises.cp(`${file}-tree`, `${file}-copy`, recursive), `aaaaab${'a'.repeat(32)}~`],
-    ['rmSync', (file) => rmSync(`${file}-tree`, recursive), 'aaaaba~'],
-    ['cpSync of a directory', (file) => fs.cpSync(`${file}-tree`, `${file}-copy`, recursive), 'aaaaba~'],
-    ['cpSync over a file', (file) => fs.cpSync(`${file}-tree/inner/leaf`, `${file}-other`), 'aaaaba~'],
+    ['rm', (file) => fs.promises.rm(`${file}-tree`, recursive), `aaaaab${'a'.repeat(22)}`],
+    ['cp', (file) => fs.promises.cp(`${file}-tree`, `${file}-copy`, recursive), `aaaaab${'a'.repeat(32)}`],
+    ['rmSync', (file) => rmSync(`${file}-tree`, recursive), 'aaaaba'],
+    ['cpSync of a directory', (file) => fs.cpSync(`${file}-tree`, `${file}-copy`, recursive), 'aaaaba'],
+    ['cpSync over a file', (file) => fs.cpSync(`${file}-tree/inner/leaf`, `${file}-other`), 'aaaaba'],
   ])('show what %s changes after an outdated check', async (_, act, replay) => {
     const actIfOld = async (file: string) => {
       if ((await readFile(file, 'utf8')) !== 'new') await act(file)
@@ -248,7 +237,7 @@ describe('the steps of a file function, on every version of Node', () => {
   it('let a recursive listing miss a file that moves', async () => {
     const list = (file: string) => fs.promises.readdir(`${file}-tree`, recursive)
     const move = (file: string) => rename(`${file}-tree/inner/leaf`, `${file}-tree/leaf`)
-    expect((await raceOf(checkRaces(withTree(list, move)))).replay).toBe('aaabbbaa~')
+    expect((await raceOf(checkRaces(withTree(list, move)))).replay).toBe('aaabbbaa')
   })
 
   it('keep the links, modes and times of a copied directory', async () => {

@@ -522,7 +522,7 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
   it.each<[string, (url: string) => Promise<string>]>([
     ['fetch', async (url) => (await fetch(url)).text()],
     ['node:http', (url) => new Promise((resolve) => get(url, (response) => resolve(text(response))))],
-  ])('expires a session early that setup has created through a route with %s, unless the replay string is older', async (_, request) => {
+  ])('expires a session early that setup has created through a route with %s', async (_, request) => {
     const app = createServer((_request, response) => {
       const id = randomUUID()
       void redis.set(id, 0, 'EX', 3600).then(() => response.end(id))
@@ -536,6 +536,5 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
     }
     const { replay } = await raceOf(checkRaces(options))
     expect((await raceOf(checkRaces({ ...options, replay }))).message).toContain('expires early')
-    expect((await checkRaces({ ...options, replay: 'aaaaa' })).warnings).toEqual([expect.stringContaining('expire by real time')])
   })
 })

@@ -26,11 +26,6 @@ export interface SqlObject extends QualifiedName {
   readonly hasUnreadableCode?: boolean
   /** Whether the object is a function that reads from the snapshot of the statement that calls it. */
   readonly isStable?: boolean
-  /**
-   * Whether the object is a function written in C. Calling one adds no separate commit step, because the replay strings of released
-   * versions have no choice for that step.
-   */
-  readonly isCompiled?: boolean
 }
 
 /** A table or a view. */
@@ -166,7 +161,7 @@ export class SqlCatalog {
       for (const table of tables.filter(hasCode)) codeSchemas.add(table.schema)
       if (qualifier !== undefined && this.#functions.has(name.toLowerCase())) codeSchemas.add(qualifier)
     }
-    const { written: direct, runsCode: runsOwnCode, runsStatements } = this.#findWrites(sql, [...named])
+    const { written: direct, runsCode: runsOwnCode } = this.#findWrites(sql, [...named])
     // Reading a view runs the functions that it calls.
     const views = [...named].filter(({ isStored, isMaterialized }) => !isStored && !isMaterialized)
     const runsCode = runsOwnCode || this.#followCode(views, codeSchemas).some((object) => this.#canWrite(object))
@@ -193,7 +188,7 @@ export class SqlCatalog {
       changed: onlyLocks ? this.analyze({ ...sql, changesRows: true }, searchPath, text).changed : changed,
       written: relations.filter(isChangeable),
       filled: runsCode ? changed : targets,
-      isCheckThenWrite: runsStatements || (changesRows && !readsOnlyOwnRows(sql, [...named])),
+      isCheckThenWrite: runsOwnCode || (changesRows && !readsOnlyOwnRows(sql, [...named])),
       unknownTargets: sql.targets.filter((target) => resolve(target).length === 0),
       unseen: [
         ...relations.flatMap(({ isForeign, name }) => (isForeign ? [`foreign table ${name}`] : [])),
@@ -263,16 +258,12 @@ export class SqlCatalog {
     )
   }
 
-  #findWrites(
-    sql: ParsedSql,
-    named: readonly SqlRelation[],
-  ): { readonly written: readonly SqlRelation[]; readonly runsCode: boolean; readonly runsStatements: boolean } {
+  #findWrites(sql: ParsedSql, named: readonly SqlRelation[]): { readonly written: readonly SqlRelation[]; readonly runsCode: boolean } {
     const { tokens, verbs } = sql
     const onlyInserts = verbs.every((verb) => verb === 'insert') && !tokens.includes('update') && !tokens.includes('delete')
     const written = !sql.changesRows ? [] : onlyInserts ? named : closeOver(named, (table) => this.#findChildren(table, true))
     const called = tokens.flatMap((token, i) => (tokens[i + 1] === '(' && this.#functions.get(token)) || [])
-    const runsStatements = sql.isOpaque || called.some(({ isCompiled }) => !isCompiled) || written.some(hasCode)
-    return { written, runsCode: runsStatements || called.length > 0, runsStatements }
+    return { written, runsCode: sql.isOpaque || called.length > 0 || written.some(hasCode) }
   }
 }
 

@@ -310,10 +310,6 @@ describe.skipIf(postgresSkipNote !== '')(`the pg adapter${postgresSkipNote}`, ()
     ])('passes in %j', async (statements) => {
       expect((await checkRaces({ ...migrateTwice(...statements), ...exhaustively })).uncontrolled).toEqual([])
     })
-
-    it('is one step if the replay string is older', async () => {
-      expect((await checkRaces({ ...migrateTwice(create), replay: 'aabbab' })).warnings.join()).not.toContain('does not fit')
-    })
   })
 
   it.each([1, 2])('says whether a pool of %i has excluded orders', async (max) => {

@@ -24,8 +24,7 @@ const harmlessLibraries =
  * the built-in functions, only those for large objects write.
  */
 const userFunctions = `select p.oid, nspname::text as schema, proname::text as name, prosrc, proconfig, prosecdef,
-    not lanpltrusted and provolatile = 'v' as "hasUnreadableCode", provolatile = 's' as "isStable",
-    lanname in ('c', 'internal') as "isCompiled"
+    not lanpltrusted and provolatile = 'v' as "hasUnreadableCode", provolatile = 's' as "isStable"
   from pg_proc p join pg_namespace n on n.oid = pronamespace join pg_language l on l.oid = prolang
   where case when lanname not in ('c', 'internal') then ${isUserSchema} and provolatile <> 'i'
     when ${isUserSchema} then provolatile = 'v' and coalesce(probin, '') !~ '(${harmlessLibraries})[^/]*$'
@@ -100,7 +99,7 @@ const catalogQuery = `select set_config('search_path', '', true);
     to_json(array(select to_json(s) from sequences s where owner = c.oid order by name)) as generators
   from pg_class c join pg_namespace n on n.oid = relnamespace
   where ${isUserSchema} and relkind in ('r', 'p', 'v', 'm', 'f') order by 1, 2;
-  select schema, name, "hasUnreadableCode", "isStable", "isCompiled", concat_ws(' ', prosrc, proconfig, case when prosecdef then 'security definer' end,
+  select schema, name, "hasUnreadableCode", "isStable", concat_ws(' ', prosrc, proconfig, case when prosecdef then 'security definer' end,
     ${listDependencies('pg_proc', 'f.oid')}) as source from (${userFunctions}) f;
   ${settingUsesQuery}`
 
