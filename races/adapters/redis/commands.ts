@@ -35,6 +35,15 @@ const readOnly = nameSet(`
   scard sismember smismember smembers sscan sdiff sinter sintercard sunion
   zcard zcount zlexcount zscore zmscore zrank zrevrank zscan zrange zrangebyscore zrangebylex zrevrange zrevrangebyscore zrevrangebylex
   xlen xrange xrevrange xread xpending geodist geohash geopos geosearch`)
+/** The further commands that leave the values of their keys as they are. Some change a time to live, or return a random member. */
+const valueKeepers = nameSet(`
+  expire pexpire expireat pexpireat persist getex touch object memory sort_ro substr lcs bitfield_ro pfcount xinfo
+  srandmember hrandfield zrandmember zdiff zinter zintercard zunion georadius_ro georadiusbymember_ro
+  hexpire hpexpire hexpireat hpexpireat hpersist hgetex httl hpttl hexpiretime hpexpiretime`)
+/** Matches the commands of modules that write their first argument. Any other is taken for a read. */
+const moduleWriter = /\.m?(set|add|merge|create|insert|reserve|\w*incrby|\w*append|arrinsert)(nx)?$/
+/** The commands that reply 0 if they have changed nothing. */
+const conditionalWriters = nameSet('setnx msetnx hsetnx renamenx copy smove sadd srem hdel lrem zrem xdel xack')
 const connectionOnly = nameSet('multi exec discard unwatch ping echo quit time')
 const scripts = nameSet('eval eval_ro evalsha evalsha_ro fcall fcall_ro')
 /** The commands that can access keys other than those that they name in the current database. */
@@ -49,6 +58,23 @@ const timeoutLast = nameSet('blpop brpop brpoplpush blmove bzpopmin bzpopmax')
 
 export function isReadOnlyCommand({ name }: RedisRequest): boolean {
   return readOnly.has(name)
+}
+
+/**
+ * Returns the keys whose values a command other than a script has written, as far as its reply shows. A key that has only got a new time to
+ * live is not among them.
+ */
+export function listWrittenKeys(request: RedisRequest, reply: unknown): readonly string[] {
+  const { name, args, keys } = request
+  if (reply instanceof Error || readOnly.has(name) || valueKeepers.has(name) || scripts.has(name)) return []
+  const hasOption = (option: string): boolean => args.slice(2).some((arg) => String(arg).toLowerCase() === option)
+  if (name === 'getset' || (name === 'set' && hasOption('get'))) return reply === null || !hasOption('nx') ? keys : []
+  if (reply === null || (conditionalWriters.has(name) && String(reply) === '0')) return []
+  if (name.includes('.')) return moduleWriter.test(name) ? args.slice(0, 1).map(encodeKey) : []
+  // These commands only read their other keys.
+  if (/store$|^pfmerge$/.test(name)) return args.slice(0, 1).map(encodeKey)
+  if (name === 'copy' || name === 'bitop') return args.slice(1, 2).map(encodeKey)
+  return /^(sort|georadius)/.test(name) ? keys.slice(1) : keys
 }
 
 export function isScript({ name }: RedisRequest): boolean {

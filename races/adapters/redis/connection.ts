@@ -18,6 +18,7 @@ import {
   isReadOnlyCommand,
   isRelease,
   isScript,
+  listWrittenKeys,
   type RedisRequest,
   usesIdleTime,
   usesRealClock,
@@ -156,8 +157,12 @@ export class ScheduledRedisConnection {
       // The reply is `null` if the command's transaction was discarded.
       if (source === 'call' && isPublish(request) && value !== null && !(value instanceof Error))
         recordMessages(run, [[request.args[0] ?? '', request.args[1] ?? '', value]], false)
-      if (wrapped === null) return value
-      const { reply, accesses, messages, commands } = unwrapReply(value)
+      if (wrapped === null) {
+        if (source !== 'other') keyspace.recordWrites(database, listWrittenKeys(request, value))
+        return value
+      }
+      const { reply, accesses, messages, written, commands } = unwrapReply(value)
+      if (source !== 'other') keyspace.recordWrites(database, written)
       if (source === 'call') recordIdleTimes(run, commands)
       if (source === 'call') recordMessages(run, messages, keyspace.isLockRelease(database, accesses))
       if (source !== 'other') keyspace.recordAccesses(database, accesses, source === 'setup', nowMs)

@@ -457,6 +457,36 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
     expect(await redis.ttl('k')).toSatisfy((seconds: number) => seconds > 0 && seconds <= maxSeconds)
   })
 
+  it.each<[string, () => Promise<unknown>]>([
+    ['EXPIRE', () => redis.expire('foreign', 20)],
+    ['GETEX', () => redis.getex('foreign', 'EX', 20)],
+    ['a SET NX that fails', () => redis.multi().set('foreign', 2, 'NX').setnx('foreign', 2).expire('foreign', 20).exec()],
+    ['a script', () => redis.eval("redis.call('set', KEYS[1], 2, 'nx') return redis.call('expire', KEYS[1], 20)", 1, 'foreign')],
+    ['a copy of it', () => redis.multi().copy('foreign', 'k', 'REPLACE').expire('foreign', 20).exec()],
+  ])('never deletes a key that the run has only touched with %s', async (_, touch) => {
+    await redis.set('foreign', 1)
+    // The early expiry of the session and the sleep both move the clock past the foreign key's deadline.
+    const read = async () => [await redis.get('session'), await redis.get('foreign'), await sleep(60_000), await redis.get('foreign')]
+    const setup = () => redis.set('session', 1, 'EX', 3600)
+    for (const options of [
+      { setup: () => setup().then(touch), calls: { read } },
+      { setup, calls: { read: () => touch().then(read) } },
+    ]) {
+      const { warnings } = await checkRaces({ ...options, check: async () => (await redis.get('foreign')) === '1' })
+      expect(warnings).toContain('Keys such as foreign never expired, because the run has not written them; write them in setup.')
+      expect(await redis.ttl('foreign')).toSatisfy((ttl: number) => ttl > 0 && ttl <= 20)
+    }
+  })
+
+  it.each<[string, () => Promise<unknown>]>([
+    ['the value that it had', () => redis.set('session', 1).then(() => redis.expire('session', 3600))],
+    ['a script', () => redis.eval("redis.call('set', KEYS[1], 1) return redis.call('expire', KEYS[1], 3600)", 1, 'session')],
+  ])('expires a key early that setup has written with %s', async (_, setup) => {
+    await redis.set('session', 1)
+    const read = async () => (await redis.exists('session')) === 0 || (await redis.get('session')) !== null
+    await expect(checkRaces({ setup, calls: { read }, check: (_app, results) => results.read })).rejects.toThrow('expires early')
+  })
+
   it('leaves real times to live, other keys untouched, and no patch or connection after a failure', async () => {
     const { sendCommand } = Redis.prototype
     await redis.set('foreign', 1, 'EX', 500_000)

@@ -3,6 +3,9 @@
  *
  * A key is *parked* if its real expiry time has been moved hours ahead, so that only the run's virtual clock expires it; see scripts.ts. An
  * *early expiry* is one that the search forces before it is due, to simulate a pause of the process.
+ *
+ * A key that the run has not written holds somebody else's data, even if the run has set its time to live. It does not age by virtual time,
+ * so the search never deletes it.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { sortBy } from '../../../core/collections.ts'
@@ -24,6 +27,8 @@ export interface TrackedKey {
   readonly users: Set<RunCall>
   /** The last time to live that the run gave the key. The server knows whether the key still has it. */
   ttl?: { readonly ms: number; readonly isFromSetup: boolean }
+  /** Whether `setup` or a call of this run has written the key's value. */
+  isWritten?: boolean
   /** The value before a call could first change it. */
   initial?: { readonly value: unknown }
   /** Whether the key has expired since it was last given a time to live. */
@@ -58,11 +63,14 @@ export class RunKeyspace {
   #keepsClock: boolean | undefined
   /** The first key of the search that had a real time to live. It stands for all of them, since each run may generate new names. */
   #realTtlExample: string | undefined
+  /** Likewise, the first key that a run has given a time to live without writing it. */
+  #unwrittenExample: string | undefined
 
   constructor(run: Run, maxPauseMs: number, previous: RunKeyspace | undefined) {
     this.#expectedDeadlines = previous === undefined ? [] : previous.#deadlines
     this.#isCompared = previous === undefined ? false : previous.#isCompared
     this.#realTtlExample = previous === undefined ? undefined : previous.#realTtlExample
+    this.#unwrittenExample = previous === undefined ? undefined : previous.#unwrittenExample
     this.run = run
     this.#maxPauseMs = maxPauseMs
   }
@@ -135,6 +143,10 @@ export class RunKeyspace {
     }
   }
 
+  recordWrites(database: RedisDatabase, names: readonly string[]): void {
+    for (const name of names) this.track(database, name).isWritten = true
+  }
+
   /** Saves a key's initial value, once. Call it before the key may change. */
   async saveInitialValue(key: TrackedKey): Promise<void> {
     key.initial ??= { value: parseKeyContent(await key.database.readKey(key.name)) }
@@ -150,10 +162,17 @@ export class RunKeyspace {
   async expireDueKeys(): Promise<void> {
     const { nowMs } = this
     if (nowMs === this.#sweptMs) return
+    const elapsedMs = nowMs - this.#sweptMs
     this.#sweptMs = nowMs
     for (const key of this.#listKeys()) {
       const deadlineMs = key.ttl === undefined ? null : await this.#readDeadline(key)
-      if (deadlineMs !== null && deadlineMs <= nowMs) await this.#expire(key)
+      if (deadlineMs === null) continue
+      if (key.isWritten) {
+        if (deadlineMs <= nowMs) await this.#expire(key)
+      } else if (!this.run.isFenced) {
+        this.#noteUnwritten(key)
+        await this.#park(key, deadlineMs + elapsedMs)
+      }
     }
   }
 
@@ -164,6 +183,10 @@ export class RunKeyspace {
     key.users.add(call)
     const deadlineMs = key.ttl === undefined || this.#maxPauseMs === 0 ? null : await this.#readDeadline(key)
     if (key.ttl === undefined || deadlineMs === null) return null
+    if (!key.isWritten) {
+      this.#noteUnwritten(key)
+      return null
+    }
     if (!this.canExpireEarly(key)) {
       const limit = formatTtl(this.#maxPauseMs)
       this.run.addNote(`Keys to which a call gave more than ${limit} to live never expired early; raise maxPause to try that.`)
@@ -212,10 +235,13 @@ export class RunKeyspace {
       const { database, name } = key
       const deadlineMs = await this.#readDeadline(key)
       await this.#unpark(database, [key])
-      states.push({ key, deadlineMs, expiry: await database.send('pexpiretime', keyBytes(name)) })
+      states.push({ key, deadlineMs, expiry: await database.send('pexpiretime', keyBytes(name)), value: await readValue(key) })
     }
     const result = await send()
-    for (const { key, deadlineMs, expiry } of states) {
+    for (const { key, deadlineMs, expiry, value } of states) {
+      key.isWritten ||= !isDeepStrictEqual(await readValue(key), value)
+      // Another command of the same transaction has parked the key.
+      if ((await this.#readDeadline(key)) !== null) continue
       const [{ database }, name] = [key, keyBytes(key.name)]
       const hasChanged = (await database.send('pexpiretime', name)) !== expiry
       const ttlMs = Math.ceil(Number(await database.send('pttl', name)) / adoptedTtlStepMs) * adoptedTtlStepMs
@@ -253,7 +279,8 @@ export class RunKeyspace {
    */
   async #advancePast(deadlineMs: number): Promise<void> {
     const leapMs = deadlineMs + 1 - this.nowMs
-    const youngKeys = leapMs > this.#maxPauseMs + 1 ? this.#listKeys().filter(({ ttl }) => ttl?.isFromSetup === false) : []
+    const youngKeys =
+      leapMs > this.#maxPauseMs + 1 ? this.#listKeys().filter(({ ttl, isWritten }) => isWritten && ttl?.isFromSetup === false) : []
     for (const key of youngKeys) {
       const dueMs = await this.#readDeadline(key)
       if (dueMs !== null && !this.run.isFenced) await this.#park(key, dueMs + leapMs)
@@ -268,8 +295,12 @@ export class RunKeyspace {
   }
 
   async #unpark(database: RedisDatabase, keys: readonly TrackedKey[]): Promise<void> {
-    const clock = [this.#parkedEpochMs, this.nowMs, JSON.stringify([...this.#deadlines, ...this.#expectedDeadlines])].map(String)
-    if (keys.length > 0) await database.send('eval', unparkScript, String(keys.length), ...keys.map(({ name }) => keyBytes(name)), ...clock)
+    if (keys.length === 0) return
+    const deadlines = JSON.stringify([...this.#deadlines, ...this.#expectedDeadlines])
+    // The deadline of an unwritten key has been moved only up to the last sweep.
+    const times = keys.map(({ isWritten }) => String(isWritten ? this.nowMs : this.#sweptMs))
+    const names = keys.map(({ name }) => keyBytes(name))
+    await database.send('eval', unparkScript, String(keys.length), ...names, String(this.#parkedEpochMs), deadlines, ...times)
   }
 
   /** Returns the virtual time at which a key expires, or `null` if it is not parked. */
@@ -287,6 +318,13 @@ export class RunKeyspace {
     this.run.addAssumption(`Keys such as ${this.#realTtlExample} expire by real time, because setup did not set their time to live.`)
   }
 
+  #noteUnwritten({ database, name }: TrackedKey): void {
+    this.#unwrittenExample ??= `${keyBytes(name)}${database.suffix}`
+    this.run.addAssumption(
+      `Keys such as ${this.#unwrittenExample} never expired, because the run has not written them; write them in setup.`,
+    )
+  }
+
   async #expire(key: TrackedKey): Promise<void> {
     await this.saveInitialValue(key)
     if (this.run.isFenced) return
@@ -299,6 +337,12 @@ export class RunKeyspace {
   #listKeys(): TrackedKey[] {
     return [...this.#keys.values()].flatMap((keys) => [...keys.values()])
   }
+}
+
+/** Reads a key's type and data, without its time to live. */
+async function readValue({ database, name }: TrackedKey): Promise<unknown> {
+  const [type, , data] = (await database.readKey(name)) as unknown[]
+  return [type, data]
 }
 
 function formatKey({ database, name }: TrackedKey): string {

@@ -7,7 +7,7 @@
  * that use the clock are sent as scripts, and share it.
  */
 import { createHash } from 'node:crypto'
-import { encodeKey, type RedisArgument, type RedisRequest, usesClock } from './commands.ts'
+import { encodeKey, listWrittenKeys, type RedisArgument, type RedisRequest, usesClock } from './commands.ts'
 
 export interface RedisClock {
   /** The Unix time that corresponds to virtual time 0. */
@@ -41,9 +41,20 @@ interface ScriptOutcome {
   readonly reply: unknown
   readonly accesses: readonly KeyAccess[]
   readonly messages: readonly PublishedMessage[]
+  /** The keys whose values the script has written. */
+  readonly written: readonly string[]
   /** The script's commands that may use an idle time. */
   readonly commands: readonly Omit<RedisRequest, 'keys'>[]
 }
+
+/** The value that `epilogue` returns. The `outcome` of a command that has keys and has succeeded is empty for nil, 0 for 0, and otherwise 1. */
+type WrappedReply = readonly [
+  accesses: readonly [key: Buffer, before: unknown, ttlMs: unknown, count: unknown][],
+  messages: readonly PublishedMessage[],
+  commands: readonly Buffer[][],
+  performed: readonly [words: (Buffer | number)[], keys: Buffer[], outcome: unknown[]][],
+  result?: unknown,
+]
 
 /** The latest virtual time at which a key is parked, in about 140,000 years. Lua would round later ones, which keep their real expiry. */
 export const maxDeadlineMs: number = 2 ** 52
@@ -59,13 +70,13 @@ end`
 
 export const readKeyScript: string = `${readFunction} return read(KEYS[1])`
 
-/** Gives keys real times to live if they are still parked. The arguments are `parkedEpochMs`, the virtual time and the deadlines in JSON. */
+/** Gives keys real times to live if they are still parked. The arguments are `parkedEpochMs`, the deadlines in JSON, and each key's virtual time. */
 export const unparkScript: string = `
 local known = {}
-for _, deadline in ipairs(cjson.decode(ARGV[3])) do known[deadline] = true end
-for _, key in ipairs(KEYS) do
+for _, deadline in ipairs(cjson.decode(ARGV[2])) do known[deadline] = true end
+for i, key in ipairs(KEYS) do
   local deadline = redis.call('pexpiretime', key) - ARGV[1]
-  if known[deadline] then redis.call('pexpire', key, string.format('%.0f', deadline - ARGV[2])) end
+  if known[deadline] then redis.call('pexpire', key, string.format('%.0f', deadline - ARGV[2 + i])) end
 end`
 
 /**
@@ -82,7 +93,7 @@ local real, clock, known, unconfirmed = redis, cjson.decode(table.remove(ARGV)),
 local parks, now, epoch, parked = clock.parksKeys, clock.nowMs, clock.epochMs, clock.parkedEpochMs
 for _, deadline in ipairs(clock.deadlines) do known[deadline] = true end
 for _, key in ipairs(clock.unconfirmedKeys) do unconfirmed[key] = true end
-local accesses, byKey, messages, commands = {}, {}, {}, {}
+local accesses, byKey, messages, commands, performed = {}, {}, {}, {}, {}
 local units = { ex = 1000, px = 1, exat = 1000, pxat = 1, setex = 1000, psetex = 1, expire = 1000, pexpire = 1, expireat = 1000,
   pexpireat = 1, ttl = 1000, pttl = 1, expiretime = 1000, pexpiretime = 1 }
 local function format(number) return string.format('%.0f', number) end
@@ -146,6 +157,9 @@ local function perform(send, ...)
   if deadlines[1] and name:match('^p?expiretime$') then return math.floor((deadlines[1] + epoch) / units[name] + 0.5) end
   local args, at = translate(name, {...})
   local reply = send(unpack(args))
+  if keys[1] and not (type(reply) == 'table' and reply.err) then
+    table.insert(performed, {args, keys, reply and {reply == 0 and 0 or 1} or {}})
+  end
   if name:match('^x') and name ~= 'xadd' or name == 'object' then table.insert(commands, args) end
   if name:match('^s?publish$') and type(reply) == 'number' then table.insert(messages, {tostring(args[2]), tostring(args[3]), reply}) end
   for i, key in ipairs(keys) do
@@ -166,7 +180,7 @@ if not ok then
   result = {err = message:match('^%u+ ') and message or 'ERR ' .. message}
 end
 for _, access in ipairs(accesses) do access[4] = real.call('exists', access[1]) end
-return {accesses, messages, commands, result}`
+return {accesses, messages, commands, performed, result}`
 
 /** The source of each Lua script that any search has seen, keyed by SHA-1 digest. A server cannot be asked for a script's source. */
 const sources = new Map<string, string>()
@@ -203,13 +217,20 @@ export function wrapInClock(request: RedisRequest, readClock: () => RedisClock):
 
 /** Splits the reply of a wrapped command. */
 export function unwrapReply(wrapped: unknown): ScriptOutcome {
-  if (!Array.isArray(wrapped)) return { reply: wrapped, accesses: [], messages: [], commands: [] }
-  const [rows, messages, sent, reply = null] = wrapped as [[Buffer, unknown, unknown, unknown][], PublishedMessage[], Buffer[][], unknown]
+  if (!Array.isArray(wrapped)) return { reply: wrapped, accesses: [], messages: [], written: [], commands: [] }
+  const [rows, messages, sent, performed, reply = null] = wrapped as unknown as WrappedReply
   const accesses = rows.map(([key, before, ttlMs, count]) => ({
     key: encodeKey(key),
     before,
     ttlMs: Number(ttlMs),
     exists: Number(count) > 0,
   }))
-  return { reply, accesses, messages, commands: sent.map(([name, ...args]) => ({ name: String(name).toLowerCase(), args })) }
+  const written = performed.flatMap(([words, keys, [outcome = null]]) =>
+    listWrittenKeys({ ...toCommand(words), keys: keys.map(encodeKey) }, outcome),
+  )
+  return { reply, accesses, messages, written, commands: sent.map(toCommand) }
+}
+
+function toCommand([name, ...args]: readonly (Buffer | number)[]): Omit<RedisRequest, 'keys'> {
+  return { name: String(name).toLowerCase(), args: args.map((arg) => (typeof arg === 'number' ? String(arg) : arg)) }
 }
