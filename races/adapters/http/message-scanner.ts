@@ -1,76 +1,51 @@
-/** Follows the bytes of one HTTP/1.1 message (RFC 9112) far enough to know its head and its end, and the body of a request. */
+import { HTTPParser } from 'http-parser-js'
+import { listPairs } from '../redis/commands.ts'
+
+// The default drops the high bit of each byte of a head.
+HTTPParser.encoding = 'latin1'
+
+/** The value by which `onHeadersComplete` tells the parser that the message has no body, and that no other follows. */
+const endOfMessage = 2
+
+/** Collects the head and the end of one HTTP/1.1 message, and the body of a request. */
 export class MessageScanner {
-  /** The words of the request line or status line, once the head is complete. Interim responses are skipped. */
-  startLine: readonly string[] | undefined
-  /** Whether the message is a stream of server-sent events, which need not end. */
-  isEventStream = false
+  /** The method and target of a request, once its head is complete. */
+  line: { readonly method: string; readonly target: string } | undefined
+  /** The status of a response, once its head is complete. Interim responses are skipped. */
+  status: number | undefined
   /** The message's headers, keyed by lowercase name. The map is empty until the head is complete. */
   headers: ReadonlyMap<string, string> = new Map()
-  /** The parts of the body so far; absent for a response. */
-  readonly body: Buffer[] | undefined
-  readonly #expectsBody: (startLine: readonly string[]) => 'never' | 'if-declared' | 'always'
-  #state: 'head' | 'body' | 'chunk-size' | 'trailers' | 'complete' = 'head'
-  /** The bytes of body or chunk data that come before the next line. */
-  #remaining = 0
-  /** The unfinished line, and the finished lines of the head. */
-  #line = ''
-  #head: string[] = []
+  /** The parts of a request's body so far. */
+  readonly body: Buffer[] = []
+  /** Whether the whole message has been scanned. It remains false for a response whose body ends with its connection. */
+  isComplete = false
+  readonly #parser: InstanceType<typeof HTTPParser>
 
   /** @param request the request, if this message is its response */
   constructor(request?: MessageScanner) {
-    this.body = request === undefined ? [] : undefined
-    this.#expectsBody = ([, status = '']) =>
-      request === undefined ? 'if-declared' : request.startLine?.[0] === 'HEAD' || /^(101|204|304)$/.test(status) ? 'never' : 'always'
+    const parser = new HTTPParser(request === undefined ? HTTPParser.REQUEST : HTTPParser.RESPONSE)
+    // With the callbacks under these names, the parser accepts any method, and passes it as a string.
+    parser.onHeadersComplete = ({ method, url, statusCode, headers }) => {
+      if (this.isComplete || (statusCode < 200 && statusCode !== 101)) return undefined
+      this.headers = new Map(listPairs(headers).map(([name, value]) => [name.toLowerCase(), value]))
+      if (request === undefined) this.line = { method: String(method), target: url }
+      else this.status = statusCode
+      return request?.line?.method === 'HEAD' || /^(101|204|304)$/.test(String(statusCode)) ? endOfMessage : undefined
+    }
+    if (request === undefined) parser.onBody = (chunk) => void (this.isComplete || this.body.push(Buffer.from(chunk)))
+    parser.onMessageComplete = () => {
+      this.isComplete = (this.line ?? this.status) !== undefined
+    }
+    this.#parser = parser
   }
 
-  /** Whether the whole message has been scanned. It remains false for a response whose body ends with its connection. */
-  get isComplete(): boolean {
-    return this.#state === 'complete'
+  /** Whether the message is a stream of server-sent events, which need not end. */
+  get isEventStream(): boolean {
+    return this.headers.get('content-type')?.includes('text/event-stream') ?? false
   }
 
+  /** Scans the next bytes. It ignores malformed ones, for which the client's own parser closes the connection. */
   scan(bytes: Buffer): void {
-    for (let at = 0; at < bytes.length && this.#state !== 'complete'; ) {
-      if (this.#remaining > 0) {
-        const length = Math.min(this.#remaining, bytes.length - at)
-        const dataLength = this.#state === 'body' ? length : Math.min(length, Math.max(0, this.#remaining - '\r\n'.length))
-        this.body?.push(Buffer.from(bytes.subarray(at, at + dataLength)))
-        at += length
-        this.#remaining -= length
-        if (this.#remaining === 0 && this.#state === 'body') this.#state = 'complete'
-        continue
-      }
-      const end = bytes.indexOf('\n', at)
-      this.#line += bytes.toString('latin1', at, end < 0 ? bytes.length : end)
-      if (end < 0) return
-      at = end + 1
-      this.#takeLine(this.#line.trim())
-      this.#line = ''
-    }
-  }
-
-  #takeLine(line: string): void {
-    if (this.#state === 'chunk-size') {
-      const size = Number.parseInt(line, 16)
-      if (size > 0) this.#remaining = size + '\r\n'.length
-      else this.#state = 'trailers'
-    } else if (this.#state === 'trailers') {
-      if (line === '') this.#state = 'complete'
-    } else if (line === '') this.#takeHead(this.#head.splice(0))
-    else this.#head.push(line)
-  }
-
-  #takeHead([first = '', ...fields]: readonly string[]): void {
-    if (/^HTTP\S+ 1(?!01)/.test(first)) return
-    const headers = new Map(fields.map((field) => [field.split(':', 1).join().toLowerCase(), field.replace(/^[^:]*:\s*/, '')]))
-    this.headers = headers
-    this.startLine = first.split(' ')
-    this.isEventStream = headers.get('content-type')?.includes('text/event-stream') ?? false
-    const body = this.#expectsBody(this.startLine)
-    if (body === 'never') this.#state = 'complete'
-    else if (/chunked/i.test(headers.get('transfer-encoding') ?? '')) this.#state = 'chunk-size'
-    else {
-      this.#remaining = Number(headers.get('content-length') ?? (body === 'always' ? Number.POSITIVE_INFINITY : 0))
-      this.#state = this.#remaining > 0 ? 'body' : 'complete'
-    }
+    if (!this.isComplete) this.#parser.execute(bytes)
   }
 }
