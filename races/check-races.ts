@@ -1,8 +1,10 @@
 /** Searches the schedules of concurrent calls for a race. */
+
 import { badOption, thrownText, UserError } from '../core/errors.ts'
 import { withPrintedProgress } from '../core/progress.ts'
 import { plural } from '../core/text/quantities.ts'
 import { elapsedMs } from '../runtime/real-time.ts'
+import { RequestGuard } from './adapters/http/request-guard.ts'
 import { SearchCoverage } from './coverage.ts'
 import { type ExecutionSettings, type RaceExecution, type RaceExecutor, raceDefaults } from './executor.ts'
 import type { GivenOperationsOptions } from './operations/options.ts'
@@ -55,9 +57,10 @@ export async function searchForRaces(
 
 async function searchCalls(given: GivenRaceOptions, callerFiles: readonly string[]): Promise<RaceSearchResult | RaceFailure> {
   const options = withPrintedProgress('checkRaces', resolveRaceOptions(given))
-  const coverage = new SearchCoverage(options)
+  const guard = new RequestGuard(options.accept)
+  const coverage = new SearchCoverage(options, guard)
   const watched = { ...options, calls: coverage.watchCalls() }
-  return withExecutor(watched, callerFiles, async (executor) => {
+  return withExecutor(watched, callerFiles, guard, async (executor) => {
     const found = await new RaceSearch(options, executor, coverage).run().catch((error: unknown) => {
       if (!(error instanceof ElapsedTimeError)) throw error
       executor.clock.isMoving = executor.clock.hasMoved = false

@@ -3,9 +3,10 @@
 import { inspect, types } from 'node:util'
 import { enforceFailOnWarning, printCaveats, summarize } from '../core/caveats.ts'
 import { badOption } from '../core/errors.ts'
-import { plural } from '../core/text/quantities.ts'
+import { joinWithAnd, plural } from '../core/text/quantities.ts'
 import { clip } from '../core/text/text.ts'
 import { describeHostLimit, probeHost } from '../runtime/host.ts'
+import type { RequestGuard } from './adapters/http/request-guard.ts'
 import { SharedConnections } from './adapters/shared-connections.ts'
 import type { AnyRaceOptions, RaceSearchResult } from './options.ts'
 import { isJsonObject } from './oracle/outcome.ts'
@@ -98,6 +99,7 @@ export class RunCaveats {
 /** The coverage of a search of `calls`. */
 export class SearchCoverage extends RunCaveats {
   readonly #options: AnyRaceOptions
+  readonly #guard: RequestGuard
   readonly #offeredFaults: Set<RaceFaultKind> = new Set()
   readonly #reached: Set<OperationTarget> = new Set()
   #hasSkippedTimer = false
@@ -108,8 +110,9 @@ export class SearchCoverage extends RunCaveats {
   /** The first HTTP request that got an error status, as a sentence. It is meaningful only if no other operation was reached. */
   #refusedRequest: string | undefined
 
-  constructor(options: AnyRaceOptions) {
+  constructor(options: AnyRaceOptions, guard: RequestGuard) {
     super(options)
+    this.#guard = guard
     this.#options = options
   }
 
@@ -147,7 +150,7 @@ export class SearchCoverage extends RunCaveats {
     searched: Pick<RaceSearchResult, 'schedules' | 'exhausted' | 'serverOrders'>,
     oracle: SerialOracle,
   ): Promise<RaceSearchResult> {
-    const { faults = {}, check, observe, requireExhaustive } = this.#options
+    const { faults = {}, accept = [], check, observe, requireExhaustive } = this.#options
     const uncontrolled = [...this.uncontrolled]
     const unused = this.isReplay ? [] : faultKinds.filter((kind) => faults[kind] && !this.#offeredFaults.has(kind))
     const gaps = [
@@ -169,11 +172,13 @@ export class SearchCoverage extends RunCaveats {
         ].join(' '),
       )
     const isShallow = hasOnlyHandlers && check === undefined && observe === undefined
+    const unusedEntries = this.isReplay ? [] : accept.filter((entry) => !this.#guard.usedEntries.has(entry))
     const warnings = [
       ...gaps,
       ...(areCallsAtomic || isShallow ? [describeShallowSearch(areCallsAtomic)] : await this.#inspectSerialOrders(oracle)),
       ...this.assumptions,
       ...oracle.warnings,
+      ...(unusedEntries.length === 0 ? [] : [`These entries of accept match nothing; remove them: ${joinWithAnd(unusedEntries)}.`]),
     ]
     const notes = [...new Set([...this.notes, ...this.untested, ...warnings, ...oracle.listNotes(false)])]
     const isComplete = gaps.length === 0 && !this.#hasSkippedTimer

@@ -32,6 +32,11 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> extends SharedCh
   readonly observe?: (app: App) => unknown
   /** Matches the outgoing requests that may be repeated or left out, by their method and path, such as `POST /search`. */
   readonly harmless?: RegExp
+  /**
+   * The public hosts to which requests with unsafe methods, such as `POST`, may go. A search repeats each request hundreds of times, so it
+   * refuses any other such request, and fails.
+   */
+  readonly accept?: readonly string[]
   /** How the results of the calls are judged. */
   readonly results?: {
     /**
@@ -127,12 +132,18 @@ const faultRule: OptionRule = {
   fits: (value) => booleanRule.fits(value) || isRegExp(value),
 }
 
+export const acceptRule: OptionRule = {
+  expected: "a list of names, as in ['sandbox.example.com']",
+  fits: (value) => Array.isArray(value) && value.every((entry) => typeof entry === 'string'),
+}
+
 export const raceOptionRules: OptionRules<GivenRaceOptions> = {
   setup: true,
   calls: true,
   check: functionRule,
   observe: functionRule,
   harmless: { expected: 'a regular expression, as in /^POST \\/search/', fits: isRegExp },
+  accept: acceptRule,
   results: { expected: 'an object, as in { ignore: true }', fits: (value) => isObject(value) && !Array.isArray(value) },
   faults: { expected: "an object or a list, as in { crash: true } or ['crash']", fits: isObject },
   retry: booleanRule,

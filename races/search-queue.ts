@@ -4,6 +4,7 @@
  */
 
 import { realTimers } from '../core/timers.ts'
+import type { RequestGuard } from './adapters/http/request-guard.ts'
 import { RaceExecutor } from './executor.ts'
 import type { AnyRaceOptions } from './options.ts'
 import { runOutside } from './scheduler/context.ts'
@@ -23,16 +24,18 @@ let idleExecutor: RaceExecutor | undefined
 export function withExecutor<T>(
   options: AnyRaceOptions,
   origins: readonly string[],
+  guard: RequestGuard,
   search: (executor: RaceExecutor) => Promise<T>,
 ): Promise<T> {
   return runExclusively(async () => {
     options.signal?.throwIfAborted()
     const executor = new RaceExecutor(options, origins)
     try {
-      executor.open()
+      executor.open(guard)
       return await executor.testTransaction.annotate(search(executor), options.signal)
     } finally {
       await executor.close().finally(() => executor.straggler && addStraggler(executor.straggler, origins))
+      guard.throwIfRefused()
     }
   })
 }

@@ -1,10 +1,12 @@
 /** Installs adapters in the project's client libraries, and calls the methods of their sessions. */
+
 import { join } from 'node:path'
 import { Patches } from '../../runtime/patches.ts'
 import { SearchCancellation } from '../scheduler/cancellation.ts'
 import { runOutside, setAdoptingRun } from '../scheduler/context.ts'
 import type { Run } from '../scheduler/run.ts'
 import type { AdapterSession, IdTracking, RaceAdapter } from './adapter.ts'
+import type { RequestGuard } from './http/request-guard.ts'
 import { ProjectModules } from './project-modules.ts'
 import { TestTransaction } from './test-transaction.ts'
 
@@ -17,11 +19,18 @@ export class AdapterSet {
   /** The promise of the latest call to the sessions' methods, such as `beginRun` or `snapshot`. */
   sessionWork: Promise<unknown> = Promise.resolve()
   readonly #sessions: AdapterSession[] = []
+  #guard: RequestGuard | undefined
 
   /** @param callerFiles the files of the calling frames, from which the project's packages are resolved */
   constructor(callerFiles: readonly string[], signal?: AbortSignal) {
     this.modules = new ProjectModules([...callerFiles.filter((file) => /^(file:|\/|[A-Z]:\\)/.test(file)), join(process.cwd(), 'index.js')])
     this.cancellation = new SearchCancellation(signal)
+  }
+
+  /** Installs a guard, whose refusal `restore` then throws before the next run. Call it before `open`. */
+  installGuard(guard: RequestGuard): void {
+    this.#guard = guard
+    guard.install(this.patches)
   }
 
   /**
@@ -59,6 +68,7 @@ export class AdapterSet {
 
   /** Undoes what the adapters have changed on the servers for the previous run. */
   async restore(): Promise<void> {
+    this.#guard?.throwIfRefused()
     await this.modules.ready
     await this.forEachSession((session) => session.restore?.())
   }

@@ -5,6 +5,7 @@ import { pick } from '../../core/collections.ts'
 import { badOption, thrownText } from '../../core/errors.ts'
 import { formatCount, joinWithAnd, plural } from '../../core/text/quantities.ts'
 import { findVacuity, toWarnings } from '../../properties/review/caveat.ts'
+import type { RequestGuard } from '../adapters/http/request-guard.ts'
 import { RunCaveats } from '../coverage.ts'
 import { listUntriedStarts } from '../scheduler/microtasks.ts'
 import type { ScenarioExecution, ScenarioExecutor } from './executor.ts'
@@ -17,6 +18,7 @@ export class OperationsCoverage extends RunCaveats {
   scenarios = 0
   schedules = 0
   readonly #plan: OperationsPlan
+  readonly #guard: RequestGuard
   /** Maps the name of each operation that has run to a clause about its first failure, or to `null` once it has succeeded. */
   readonly #failures: Map<string, string | null> = new Map()
   /** Maps the delay of each timeout to whether one has fired. */
@@ -27,10 +29,11 @@ export class OperationsCoverage extends RunCaveats {
   /** Whether any run has had something that can be wrong, other than an error. */
   #hasEvidence: boolean
 
-  constructor(plan: OperationsPlan) {
+  constructor(plan: OperationsPlan, guard: RequestGuard) {
     // Unlike with `calls`, `check` does not replace the comparison of stored data.
     super(pick(plan, 'observe', 'replay'))
     this.#plan = plan
+    this.#guard = guard
     this.#hasEvidence = plan.check !== undefined
   }
 
@@ -62,6 +65,7 @@ export class OperationsCoverage extends RunCaveats {
     const { teardownFailure } = executor
     if (teardownFailure !== undefined && findings.all.length === 0) throw teardownFailure.error
     const undecided = [...judge.undecided].filter((scenario) => !findings.explains(scenario))
+    const unusedEntries = findings.unusedEntries.filter((entry) => !this.#guard.usedEntries.has(String(entry)))
     const warnings = [
       ...this.listGaps(),
       ...this.assumptions,
@@ -73,7 +77,7 @@ export class OperationsCoverage extends RunCaveats {
         (list) =>
           `These failures did not recur, so they need state that setup does not reset, such as a cache that the first call fills: ${list}.`,
       ),
-      ...describeAny(isReplay ? [] : findings.unusedEntries, (list) => `These entries of accept match no finding; remove them: ${list}.`),
+      ...describeAny(isReplay ? [] : unusedEntries, (list) => `These entries of accept match no finding; remove them: ${list}.`),
       ...(teardownFailure === undefined ? [] : [`teardown failed: ${thrownText(teardownFailure.error)}`]),
       ...(executor.hasTeardownHung ? ['teardown did not always finish; if it must, make it an operation to see why.'] : []),
     ]

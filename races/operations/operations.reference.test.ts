@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { checkRaces, controlled, RaceError } from '../../api/races.ts'
 import { effort } from '../../core/testing/effort.ts'
+import { RequestGuard } from '../adapters/http/request-guard.ts'
 import { runOutside } from '../scheduler/context.ts'
 import { createDenseStrategy } from '../search/strategies.ts'
 import { ScenarioExecutor } from './executor.ts'
@@ -117,7 +118,7 @@ async function compareRuns<App>(
     names.map((name) => createCall(plan.operations.find((operation) => operation.name === name) as ResolvedOperation))
   const verdicts = new Set<boolean>()
   try {
-    executor.open()
+    executor.open(new RequestGuard())
     await runOutside(async () => {
       await profile.learn()
       for (const { prefix, clients, suffix } of outlines) {

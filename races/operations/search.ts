@@ -3,11 +3,13 @@
  * a failure, so that one finding does not hide another. The method is that of Line-Up (Burckhardt et al., PLDI 2010) and Lincheck (Koval et
  * al., CAV 2023), with timers, I/O and faults.
  */
+
 import { clamp } from '../../core/collections.ts'
 import { thrownText, UserError } from '../../core/errors.ts'
 import { withPrintedProgress } from '../../core/progress.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { elapsedMs } from '../../runtime/real-time.ts'
+import { RequestGuard } from '../adapters/http/request-guard.ts'
 import { describeRefusedResult, LastingRefusalError } from '../oracle/lasting-refusals.ts'
 import { isMarkedConflict } from '../oracle/refusal.ts'
 import type { RaceFailure } from '../report.ts'
@@ -77,12 +79,14 @@ export function searchOperations(given: GivenOperationsOptions, origins: readonl
   return runExclusively(async () => {
     plan.signal?.throwIfAborted()
     const executor = new ScenarioExecutor(plan, origins)
+    const guard = new RequestGuard(plan.accept)
     try {
-      executor.open()
-      const search = runOutside(() => new OperationsSearch(plan, executor).run(replay))
+      executor.open(guard)
+      const search = runOutside(() => new OperationsSearch(plan, executor, guard).run(replay))
       return await executor.testTransaction.annotate(search, plan.signal)
     } finally {
       await executor.close()
+      guard.throwIfRefused()
     }
   })
 }
@@ -107,14 +111,14 @@ class OperationsSearch {
   /** The value of `#spentWork` at which the search ends. */
   #maxWork: number = Number.POSITIVE_INFINITY
 
-  constructor(plan: OperationsPlan, executor: ScenarioExecutor) {
+  constructor(plan: OperationsPlan, executor: ScenarioExecutor, guard: RequestGuard) {
     this.#plan = plan
     this.#executor = executor
     this.#profile = new ObjectProfile(plan.operations, executor)
     this.#judge = new ScenarioJudge(plan, executor, this.#profile)
     this.#generator = new ScenarioGenerator(plan, this.#profile)
     this.#findings = new FindingSet(plan.accept)
-    this.#coverage = new OperationsCoverage(plan)
+    this.#coverage = new OperationsCoverage(plan, guard)
     this.#deadlineMs = elapsedMs() + (plan.timeMs ?? Number.POSITIVE_INFINITY)
   }
 

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { checkRaces, controlled } from '../../api/races.ts'
+import { RequestGuard } from '../adapters/http/request-guard.ts'
 import type { RaceExecution } from '../executor.ts'
 import type { AnyRaceOptions } from '../options.ts'
 import { type LateUnlock, leasesOf } from '../scheduler/leases.ts'
@@ -73,7 +74,7 @@ describe('LateUnlockProbe', () => {
   type FollowUps = (replay?: string) => AsyncGenerator<RaceExecution>
 
   function withProbe<T>(names: string, steps: number, use: (runFollowUps: FollowUps) => Promise<T>): Promise<T> {
-    return withExecutor(defineProgram(names, { steps }), [import.meta.url], async (executor) => {
+    return withExecutor(defineProgram(names, { steps }), [import.meta.url], new RequestGuard(), async (executor) => {
       const schedule = await executor.execute(new ReplayStrategy(createReplay(steps)))
       const probe = new LateUnlockProbe(executor)
       return use((replay = schedule.replay) => probe.runFollowUps({ ...schedule, replay }, leasesOf(schedule.run).lateUnlock as LateUnlock))

@@ -1,7 +1,9 @@
 /** Tests which serial runs the oracle performs, and what it concludes from them. */
+
 import { randomUUID } from 'node:crypto'
 import { describe, expect, it, vi } from 'vitest'
 import { checkRaces, controlled } from '../../api/races.ts'
+import { RequestGuard } from '../adapters/http/request-guard.ts'
 import type { AnyRaceOptions } from '../options.ts'
 import { currentCall } from '../scheduler/context.ts'
 import type { ManagedRun, Run, RunCall } from '../scheduler/run.ts'
@@ -280,7 +282,7 @@ describe('SerialOracle', () => {
   /** Runs the serial orders, and passes on the oracle and the IDs that each run was to avoid. */
   function withOracle<T>(given: object, use: (oracle: SerialOracle, runs: unknown[]) => T | Promise<T>): Promise<T> {
     const options = { setup, ...given } as AnyRaceOptions
-    return withExecutor(options, [import.meta.url], async (executor) => {
+    return withExecutor(options, [import.meta.url], new RequestGuard(), async (executor) => {
       const execute = vi.spyOn(executor, 'execute')
       const oracle = new SerialOracle(options, executor, () => {})
       await oracle.runSerialOrders()

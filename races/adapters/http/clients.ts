@@ -56,9 +56,7 @@ function watchNodeClient(patches: Patches, begin: ExchangeFactory, watchDirect: 
       else runOutside(() => original.call(this, request, { ...options, timeout: undefined }))
     }
   })
-  // nock replaces the exported class with a subclass, which `http.request` does not use.
-  let { prototype } = ClientRequest
-  while (!Object.hasOwn(prototype, 'onSocket')) prototype = Object.getPrototypeOf(prototype)
+  const prototype = findRequestPrototype()
   patches.replace(prototype, 'onSocket', (original) => {
     return function onSocket(this: ClientRequest, ...args: [Socket]): void {
       track(this)?.attach(args[0])
@@ -76,6 +74,19 @@ function watchNodeClient(patches: Patches, begin: ExchangeFactory, watchDirect: 
   })
 }
 
+/** Returns the prototype of Node's own requests. nock replaces the exported class with a subclass, which `http.request` does not use. */
+export function findRequestPrototype(): ClientRequest {
+  let { prototype } = ClientRequest
+  while (!Object.hasOwn(prototype, 'onSocket')) prototype = Object.getPrototypeOf(prototype)
+  return prototype
+}
+
+/** Subscribes to a diagnostics channel of undici until `patches` is restored. */
+export function listenToUndici<Message>(patches: Patches, name: string, listener: (message: Message) => void): void {
+  subscribe(`undici:${name}`, listener as (message: unknown) => void)
+  patches.onRestore(() => unsubscribe(`undici:${name}`, listener as (message: unknown) => void))
+}
+
 /**
  * Begins an exchange for each request of undici. It uses diagnostics channels, which work for every copy of undici and every saved
  * reference to `fetch`.
@@ -83,10 +94,7 @@ function watchNodeClient(patches: Patches, begin: ExchangeFactory, watchDirect: 
 function watchUndici(patches: Patches, begin: ExchangeFactory, watchDirect: DirectRequestWatcher): void {
   const exchanges = new WeakMap<object, HttpExchange>()
   const socketListeners = new WeakMap<object, ReturnType<DirectRequestWatcher>>()
-  const listen = (name: string, listener: (message: UndiciMessage) => void): void => {
-    subscribe(`undici:${name}`, listener as (message: unknown) => void)
-    patches.onRestore(() => unsubscribe(`undici:${name}`, listener as (message: unknown) => void))
-  }
+  const listen = (name: string, listener: (message: UndiciMessage) => void): void => listenToUndici(patches, name, listener)
   listen('request:create', ({ request }) => {
     const exchange = begin()
     socketListeners.set(request, exchange === undefined ? watchDirect() : (socket) => exchange.attach(socket))

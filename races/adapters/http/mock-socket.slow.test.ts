@@ -1,10 +1,10 @@
 import { once } from 'node:events'
 import http from 'node:http'
-import { type AddressInfo, Socket } from 'node:net'
+import { type AddressInfo, BlockList, Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { gzipSync } from 'node:zlib'
 import nock from 'nock'
-import { afterAll, describe, expect, it, onTestFinished } from 'vitest'
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { checkRaces, controlled } from '../../../api/races.ts'
 import { Patches } from '../../../runtime/patches.ts'
 import { raceOf } from '../../testing/outcomes.ts'
@@ -57,6 +57,27 @@ describe.each<[string, Post]>([
     expect(message).toMatch(/b +POST \/charges → 201/)
     const pay = async () => (await markPaid()) || post(`${provider}/charges`)
     expect(await checkRaces(twice(pay))).toMatchObject({ exhausted: true, uncontrolled: [] })
+  })
+
+  it('to a public address are refused only if the mock lets them through', async () => {
+    let connections = 0
+    const server = http.createServer((_request, response) => response.end()).on('connection', () => connections++)
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    const host = `127.0.0.1:${(server.address() as AddressInfo).port}`
+    // The guard now takes loopback for a public address.
+    const spy = vi.spyOn(BlockList.prototype, 'check').mockReturnValue(false)
+    onTestFinished(() => {
+      spy.mockRestore()
+      server.close()
+      nock.disableNetConnect()
+    })
+    nock.enableNetConnect(host)
+    const options = { ...twice(() => post(`http://${host}/pay`).catch(() => {})), check: () => true }
+    await expect(checkRaces(options)).rejects.toThrow('refused to send a POST request to 127.0.0.1')
+    expect((await checkRaces({ ...options, setup: () => void nock(`http://${host}`).post('/pay').twice().reply(201) })).warnings).toEqual(
+      [],
+    )
+    expect(connections).toBe(0)
   })
 
   it('reach the handlers of the application if the mock lets them through', async () => {

@@ -16,9 +16,14 @@ export interface SentRequest {
 /** The names of headers and of fields of the body under which providers accept an idempotency key. */
 const keyName = /^((x-)?([a-z]+-)?idempotency[-_]?(key|token)|paypal-request-id)$/i
 
-/** Converts a request to an outgoing effect. Returns `undefined` if its method is safe, such as `GET` (RFC 9110, section 9.2). */
+/** Returns whether a method changes nothing on the server (RFC 9110, section 9.2), or only opens a tunnel. */
+export function isSafeMethod(method: string): boolean {
+  return /^(get|head|options|trace|query|connect)$/i.test(method)
+}
+
+/** Converts a request to an outgoing effect. Returns `undefined` if its method is safe. */
 export function toEffect({ method, target, headers, readBody }: SentRequest): OutgoingEffect | undefined {
-  if (/^(get|head|options|trace|query|connect)$/i.test(method)) return undefined
+  if (isSafeMethod(method)) return undefined
   const text = describeRequest(method, target)
   const read: OutgoingEffect['read'] = async () => {
     const bytes = await readBody()

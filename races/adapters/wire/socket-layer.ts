@@ -159,7 +159,7 @@ function toBuffer(chunk: unknown): Buffer {
 }
 
 /** Extracts the address from the arguments of a socket's `connect`. `net.connect` passes its normalized arguments as an array. */
-function parseTarget(args: readonly unknown[]): WireAddress | undefined {
+export function parseTarget(args: readonly unknown[]): WireAddress | undefined {
   const [first, second] = args.flat()
   const positional =
     typeof first === 'string' && Number.isNaN(Number(first))
