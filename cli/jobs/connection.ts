@@ -55,7 +55,35 @@ export async function openQueue(address: string, { env }: Pick<Io, 'env'>): Prom
     redis.disconnect()
     throw new UserError('bad-option', `--queue: ${explain(error)}`)
   }
-  return { bullmq, redis, explain, close: () => redis.disconnect() }
+  const silenceTimer = replaceWhenSilent(redis)
+  const close = (): void => {
+    clearInterval(silenceTimer)
+    redis.disconnect()
+  }
+  return { bullmq, redis, explain, close }
+}
+
+/** The slowest upload that is not mistaken for silence. */
+const minBytesPerSecond = 50_000
+
+/**
+ * Reconnects when the server owes a reply and sends nothing, as after a failover or a NAT gateway has dropped the connection without a
+ * reset. The limit grows with the unanswered bytes; ioredis's fixed `socketTimeout` would cut off every try to upload a large history.
+ */
+function replaceWhenSilent(redis: Redis): NodeJS.Timeout {
+  let lastBytesRead = 0
+  // It counts ticks, so that time during which this process was busy or suspended does not count.
+  let seconds = 0
+  return setInterval(() => {
+    const { stream } = redis
+    const unanswered = redis.commandQueue.toArray().flatMap(({ command }) => [command.name, ...command.args])
+    seconds = unanswered.length === 0 || stream.bytesRead !== lastBytesRead ? 0 : seconds + 1
+    lastBytesRead = stream.bytesRead
+    const bytes = unanswered.reduce((sum: number, argument) => sum + (Buffer.isBuffer(argument) ? argument : String(argument)).length, 0)
+    if (seconds < queueTimeouts.silenceSeconds + bytes / minBytesPerSecond) return
+    stream.destroy(new Error(`no reply in ${seconds} s`))
+    seconds = 0
+  }, 1000).unref()
 }
 
 type AddressOptions = Pick<RedisOptions, 'db' | 'username' | 'password' | 'tls'>

@@ -300,9 +300,11 @@ export class Consumer {
       if (ending === null) continue
       // A result waits while its submitter has no lease: either the lease returns, or the job is dropped as an orphan.
       if (typeof ending === 'object' && !(this.#isAlive(job.data.submitter) && (await this.#store(held, ending.outcome)))) continue
-      await (ending === 'requeue' ? job.moveToWait(token) : job.moveToCompleted(null, token, false)).catch((error: unknown) => {
-        // BullMQ throws if the job or its lock is gone. The check for stalled jobs or the submitter then recovers it.
+      await (ending === 'requeue' ? job.moveToWait(token) : job.moveToCompleted(null, token, false)).catch(async (error: unknown) => {
         if (isServerError(error)) throw error
+        // BullMQ throws if the job or its lock is gone, as after an outage. The check for stalled jobs or the submitter then recovers the
+        // job, so a finished one must be removed. That fails if another worker has taken it.
+        if (ending !== 'requeue') await job.remove().catch(() => {})
       })
       this.#held.delete(id)
       await channel.expire()

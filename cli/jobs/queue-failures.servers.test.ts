@@ -1,5 +1,6 @@
 /** Tests the built CLI's queue with restricted, failing and restarting servers, and with submitters and workers that die or differ. */
 import { spawn, spawnSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
 import {
   appendFileSync,
   chmodSync,
@@ -12,6 +13,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs'
+import { type AddressInfo, connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -263,6 +265,55 @@ suite(`server failures${needs}`, () => {
     await worker.printed('the queue is not responding')
     worker.kill('SIGINT')
     expect(await worker.status).toBe(0)
+  })
+
+  it.each([
+    ['replaces a connection that goes silent', Number.POSITIVE_INFINITY, 2],
+    ['keeps a connection on which a large upload takes longer than the limit on silence', 4000, 1],
+  ])('a submitter %s', async (_, delayMs, expectedConnections) => {
+    const { launch, startWorker, server, folder } = await setUp()
+    const isUpload = delayMs < Number.POSITIVE_INFINITY
+    let connections = 0
+    const relay = createServer((client) => {
+      const upstream = connect(server.port, '127.0.0.1')
+      upstream.on('error', () => {}).pipe(client)
+      client.on('error', () => {}).on('close', () => upstream.destroy())
+      let mayStall = ++connections === 1
+      client.on('data', (bytes) => {
+        upstream.write(bytes)
+        if (!mayStall || !(isUpload ? client.bytesRead > 200_000 : bytes.includes(':results:'))) return
+        mayStall = false
+        client.pause()
+        if (isUpload) setTimeout(() => client.resume(), delayMs)
+        else upstream.unpipe(client)
+      })
+    })
+    onTestFinished(() => void relay.close())
+    await new Promise<void>((listening) => relay.listen(0, '127.0.0.1', listening))
+    // The value must stay large when it is compressed.
+    const value = createHash('shake256', { outputLength: isUpload ? 2 ** 21 : 1 }).digest('base64')
+    const events = ['invoke', 'ok'].map((type) => `${JSON.stringify({ process: 0, type, f: 'write', value })}\n`)
+    writeFileSync(join(folder, 'writes.jsonl'), events.join(''))
+    await startWorker('--histories --workers 1')
+    const url = `redis://127.0.0.1:${(relay.address() as AddressInfo).port}`
+    const verify = launch('verify writes.jsonl', { url, env: overrideTimeouts({ silenceSeconds: 2 }) })
+    expect(await verify.status).toBeOneOf([0, 3])
+    expect(connections).toBe(expectedConnections)
+  })
+
+  it('a worker does not repeat a check whose lock has expired', async () => {
+    const { launch, startWorker, redis, hold, began, release } = await setUp()
+    hold(3)
+    const worker = await startWorker(undefined, { env: overrideTimeouts({ stalledCheckMs: 200 }) })
+    const sweep = launch(`${check} --sweep top=3..4`)
+    await began(3)
+    await redis('EVAL', "return redis.call('DEL', unpack(redis.call('KEYS', '*:lock')))", 0)
+    await expect.poll(() => redis('KEYS', '*:active')).toEqual([])
+    release(3)
+    expect(await sweep.verdicts()).toEqual(['holds', 'holds'])
+    worker.kill('SIGTERM')
+    await worker.status
+    expect(worker.output.stderr.match(/top=3/g)).toHaveLength(1)
   })
 
   it('a worker does not fall back to database 0 after reconnecting', async () => {

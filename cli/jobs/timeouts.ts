@@ -6,6 +6,8 @@ export interface QueueTimeouts {
   cleanupMs: number
   /** How long the server may be silent before that is reported. */
   outageNoticeSeconds: number
+  /** How long a connection may leave a small command unanswered before it is replaced. */
+  silenceSeconds: number
   /** The time after its last announcement at which a submitter or worker counts as gone. */
   leaseMs: number
   /** How long a submitter's lease must be missing before its jobs are cancelled. It may only have been evicted, or lost in a restart. */
@@ -21,6 +23,7 @@ export const queueTimeouts: QueueTimeouts = {
   connectMs: 10_000,
   cleanupMs: 3000,
   outageNoticeSeconds: 5,
+  silenceSeconds: 10,
   leaseMs: 15_000,
   orphanGraceMs: 3000,
   lockMs: 10_000,
