@@ -3,9 +3,9 @@
  * Paths shrink by removing steps.
  */
 import * as fc from 'fast-check'
-import { type Simulation, UserError } from '../checker/index.ts'
+import { type Simulation, type Transition, UserError } from '../checker/index.ts'
 import { groupBy } from '../core/collections.ts'
-import { continuations, initialPaths, pathPrefix, type StatePath, shrinkPath } from './fuzz/path.ts'
+import { initialPaths, lastStateOf, listSteps, pathPrefix, type StatePath, shrinkPath } from './fuzz/path.ts'
 
 /** The result of `shrink`: a `Stream` in fast-check 3 and 4, and a native iterator in fast-check 5. */
 export type ShrunkValues<T> = ReturnType<fc.Arbitrary<T>['shrink']>
@@ -25,6 +25,8 @@ export interface PathOptions {
   readonly needed?: (path: StatePath) => number | undefined
   /** Enables more expensive shrinking; see `shrinkPath`. */
   readonly isThorough?: boolean
+  /** Returns whether to stop shrinking. */
+  readonly mustStop?: () => boolean
 }
 
 export class PathArbitrary extends fc.Arbitrary<StatePath> {
@@ -43,11 +45,12 @@ export class PathArbitrary extends fc.Arbitrary<StatePath> {
     const pick = <T>(among: readonly T[]): T | undefined => (among.length === 0 ? undefined : among[random.nextInt(0, among.length - 1)])
     const initial = pick(this.#initial)
     if (initial === undefined) throw new UserError('bad-model', 'no initial state of the model is within its boundary')
-    let path: StatePath = initial
+    const path = { states: [...initial.states], transitions: [...initial.transitions] }
     while (path.transitions.length < this.#options.maxLength) {
-      const next: StatePath | undefined = pick(pick(groupByAction(continuations(this.#sim, path))) ?? [])
+      const next = pick(pick(groupByAction(listSteps(this.#sim, lastStateOf(path)))) ?? [])
       if (next === undefined) break
-      path = next
+      path.states.push(next.after)
+      path.transitions.push(next)
     }
     return new fc.Value(path, undefined)
   }
@@ -61,10 +64,13 @@ export class PathArbitrary extends fc.Arbitrary<StatePath> {
   }
 
   *#shrinkCandidates(path: StatePath): Generator<StatePath, void, undefined> {
-    const { needed = () => undefined, isThorough = false } = this.#options
+    const { needed = () => undefined, isThorough = false, mustStop = () => false } = this.#options
     const steps = needed(path) ?? path.transitions.length
     if (steps < path.transitions.length) yield pathPrefix(path, steps)
-    yield* shrinkPath(this.#sim, path, isThorough)
+    for (const candidate of shrinkPath(this.#sim, path, isThorough)) {
+      if (mustStop()) return
+      yield candidate
+    }
   }
 }
 
@@ -101,7 +107,7 @@ async function checkProperty<Ts>(property: fc.IAsyncProperty<Ts>, parameters: fc
   return details
 }
 
-/** Groups paths by their last action, so that an action with many instances does not dominate the random choice. */
-function groupByAction(paths: readonly StatePath[]): readonly (readonly StatePath[])[] {
-  return Object.values(groupBy(paths, ({ transitions }) => transitions.at(-1)?.action ?? ''))
+/** Groups steps by their action, so that an action with many instances does not dominate the random choice. */
+function groupByAction(steps: readonly Transition[]): readonly (readonly Transition[])[] {
+  return Object.values(groupBy(steps, ({ action }) => action))
 }

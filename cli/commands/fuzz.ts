@@ -12,7 +12,7 @@ import { looksLikeFile } from '../loading/default-export.ts'
 import { loadModel } from '../loading/load-model.ts'
 import { addOptions } from '../options.ts'
 import { type CommandOption, commandText } from '../output/command-text.ts'
-import { type OutputFile, redirectForOutputs, validateOutputs } from '../output/files.ts'
+import { isStdout, type OutputFile, redirectForOutputs, validateOutputs } from '../output/files.ts'
 import type { DriverFlags } from '../output/reproduce.ts'
 import { failOnWarningOption, type ResultFlags, reportResult } from '../output/result.ts'
 import { warningsText } from '../output/warnings.ts'
@@ -102,9 +102,11 @@ async function runFuzz(name: string, flags: Flags, baseIo: Io): Promise<number> 
     await attachDebugger(io)
   }
   const walkOptions = { constants: parseAssignments(set), bugs: [...new Set(bug)], skipActions: flags.skipAction ?? [], runs, steps, seed }
+  // A walk that is being shrunk may never return, and then a second Ctrl-C leaves no time to save.
+  const saving: FuzzOptions = out === undefined || isStdout(out) ? {} : { onDivergence: (trace) => saveTrace(trace, out, io, loaded) }
   const runWalks = (run: (options: FuzzOptions) => Promise<FuzzResult>): Promise<FuzzResult> =>
     withProgress(io, json && !io.stderr.isTTY, ({ signal, showProgress }) =>
-      run({ ...options, ...walkOptions, signal, onWalk: (walks) => showProgress(progressText(walks, runs)) }),
+      run({ ...options, ...walkOptions, ...saving, signal, onWalk: (walks) => showProgress(progressText(walks, runs)) }),
     )
   const result =
     target === null

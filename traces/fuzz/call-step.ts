@@ -16,6 +16,8 @@ export interface ObservedViolation {
 export interface CallStep extends PlannedStep {
   /** Whether the step calls the implementation. It is false if the user mapped the step's action to no call. */
   readonly hasCall: boolean
+  /** Returns false if another step of the model cannot make the same call. It saves planning a whole path to find that out. */
+  readonly mayShareCall?: (other: Pick<AdaptedTransition, 'action' | 'process'>) => boolean
   /** Compares an observed value with the model, if the two can match without being equal. It replaces `allowed` and `refusals`. */
   readonly compare?: (observed: Json) => StepMismatch | null
   /**

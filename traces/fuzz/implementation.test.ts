@@ -18,11 +18,33 @@ import { noProperty, pathDocument } from '../document/path-document.ts'
 import { type Replay, replay } from '../document/replay.ts'
 import { replayOn } from '../replay/replayer.ts'
 import { ReusableTarget } from '../replay/reusable-target.ts'
-import { scenarioOf } from '../replay/target.ts'
+import { scenarioOf, type Target } from '../replay/target.ts'
 import { fuzz } from './fuzz.ts'
 import { type ImplementationSpec, implementation } from './implementation.ts'
 import { Lease, lease, leases } from './testing/leases.ts'
 import { replayWalk } from './walked-target.ts'
+
+const tally: Model = defineModel({
+  name: 'tally',
+  about: 'A counter with reads',
+  state: () => ({ count: 0, seen: 0 }),
+  actions: (on) => ({
+    up: on.action({ then: (s) => void s.count++ }),
+    look: on.action({ then: (s) => void Object.assign(s, { seen: s.count }) }),
+  }),
+  properties: () => ({}),
+})
+
+/** Returns a counter that overflows at `limit`, so that a diverging walk is long. */
+function createTally(limit: number): Target {
+  return implementation<{ count: number }, { readonly count: number }>({
+    name: 'Tally',
+    model: tally,
+    start: () => ({ count: 0 }),
+    actions: { up: (one) => void one.count++, look: () => {} },
+    see: { real: (one) => one.count % limit, model: (s) => s.count },
+  })
+}
 
 /** A pool of numbers in which `take` may remove any element. */
 const pool: Model = defineModel({
@@ -320,6 +342,23 @@ describe('walks', () => {
     const onWalk = ({ walks }: { walks: number }): void => (walks === 5 ? controller.abort() : undefined)
     const result = await fuzz(leases, lease(), { runs: 20, signal: controller.signal, onWalk })
     expect(result).toMatchObject({ verdict: 'inconclusive', interrupted: true, reason: 'the run was interrupted', runs: { taken: 5 } })
+  })
+
+  it('report the shortest diverging walk so far if the signal is aborted during the shrinking', async () => {
+    const controller = new AbortController()
+    const lengths: number[] = []
+    const onDivergence = ({ steps }: Trace): void => (lengths.push(steps.length) === 4 ? controller.abort() : undefined)
+    const { divergence, warnings } = await fuzz(tally, createTally(40), { steps: 200, signal: controller.signal, onDivergence })
+    expect(divergence?.trace.steps.length).toBe(lengths[3])
+    expect(divergence?.trace.steps.length).toBeLessThan(divergence?.stepsBefore ?? 0)
+    expect(warnings).toEqual(['An interruption ended the shrinking, so a shorter walk may diverge too.'])
+  })
+
+  it('shrink in a number of attempts that is linear in their length', { tags: 'slow' }, async () => {
+    let attempts = 0
+    const { divergence } = await fuzz(tally, createTally(64), { steps: 200, onWalk: () => void attempts++ })
+    expect(divergence?.trace.steps).toHaveLength(64)
+    expect(attempts).toBeLessThan(5 * (divergence?.stepsBefore ?? 0))
   })
 
   it('count as not comparable if they reach an action that the implementation lacks', async () => {

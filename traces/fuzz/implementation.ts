@@ -233,6 +233,7 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
         refusals: (refusals[i] ?? []).map((other) => ({ kind: 'ok', value: other })),
         show: formatObservation,
         hasCall,
+        mayShareCall: (other) => other.process === process && actions.get(other.action)?.call === resolvedAction.call,
         ...required[i],
         ...(disabled && hasCall && expectNoEffect(text, value, former)),
       }

@@ -17,12 +17,14 @@ export function initialPaths(sim: Simulation): readonly StatePath[] {
     .map((state) => ({ states: [state], transitions: [] }))
 }
 
+/** Returns the steps from a state that stay within the boundary. */
+export function listSteps(sim: Simulation, state: State): readonly Transition[] {
+  return sim.transitions(state).filter(({ after }) => sim.inside(after))
+}
+
 /** Returns all one-step extensions of a path that stay within the boundary. */
 export function continuations(sim: Simulation, path: StatePath): readonly StatePath[] {
-  return sim
-    .transitions(lastStateOf(path))
-    .filter(({ after }) => sim.inside(after))
-    .map((transition) => appendStep(path, transition))
+  return listSteps(sim, lastStateOf(path)).map((transition) => appendStep(path, transition))
 }
 
 export function pathPrefix(path: StatePath, steps: number): StatePath {
@@ -31,7 +33,7 @@ export function pathPrefix(path: StatePath, steps: number): StatePath {
 
 /** Extends a path with `steps`, skipping any that are disabled or leave the boundary. */
 function applySteps(sim: Simulation, path: StatePath, steps: readonly Transition[]): StatePath {
-  return follow(sim, path, steps, () => null)
+  return follow(sim, path, steps, () => undefined)
 }
 
 /**
@@ -39,28 +41,30 @@ function applySteps(sim: Simulation, path: StatePath, steps: readonly Transition
  * marked as disabled stays in the path.
  */
 export function applySimilarSteps(sim: Simulation, path: StatePath, steps: readonly Transition[]): StatePath {
-  return follow(sim, path, steps, (before, step) => {
-    const { action, process, disabled } = step
-    if (disabled !== undefined) return appendStep(before, { ...step, after: lastStateOf(before) })
-    const similar = continuations(sim, before).find(({ transitions }) => {
-      const last = transitions.at(-1)
-      return last?.action === action && last.process === process
-    })
-    return similar ?? null
-  })
+  return follow(sim, path, steps, (before, step) =>
+    step.disabled === undefined
+      ? listSteps(sim, before).find(({ action, process }) => action === step.action && process === step.process)
+      : { ...step, after: before },
+  )
 }
 
+/** @param replace returns the step to take in place of an impossible one, if any */
 function follow(
   sim: Simulation,
   path: StatePath,
-  steps: readonly Transition[],
-  fallback: (before: StatePath, step: AdaptedTransition) => StatePath | null,
+  steps: readonly AdaptedTransition[],
+  replace: (before: State, step: AdaptedTransition) => AdaptedTransition | undefined,
 ): StatePath {
-  return steps.reduce((before, step: AdaptedTransition) => {
-    const taken = sim.take(lastStateOf(before), step)
-    const isPossible = !('refused' in taken) && sim.inside(taken.after)
-    return isPossible ? appendStep(before, { ...taken, ...pick(step, ['isRequired']) }) : (fallback(before, step) ?? before)
-  }, path)
+  const followed = { states: [...path.states], transitions: [...path.transitions] }
+  for (const step of steps) {
+    const before = lastStateOf(followed)
+    const taken = sim.take(before, step)
+    const next = !('refused' in taken) && sim.inside(taken.after) ? { ...taken, ...pick(step, ['isRequired']) } : replace(before, step)
+    if (next === undefined) continue
+    followed.states.push(next.after)
+    followed.transitions.push(next)
+  }
+  return followed
 }
 
 /** Returns a key that identifies a path by its initial state and steps. */
@@ -68,13 +72,30 @@ export function pathKey({ states, transitions }: StatePath): string {
   return canonicalKey([states[0] as readonly Json[], transitions.map(({ action, args }) => [action, args])])
 }
 
+/** The removal of the `size` steps that end just before index `end`. */
+interface Removal {
+  readonly size: number
+  readonly end: number
+}
+
+/** A shorter path, and the removal that has produced it, if any. */
+interface ShorterPath extends StatePath {
+  readonly removal?: Removal
+}
+
+/** Up to this many steps, it is cheap to start over with the largest ranges after each success. */
+const restartLength = 30
+
 /**
  * Yields distinct shorter paths, roughly shortest first. It first removes ranges of steps, halving the range size down to 1; later steps
  * that become impossible are dropped or replaced with similar ones. It then replaces two consecutive steps with one.
  *
+ * A long path that came from a removal goes on from there, and tries the earlier removals last. Otherwise each removed step would cost
+ * as many attempts as the path has steps.
+ *
  * @param isThorough Also replace three or four steps with two, which yields many candidates.
  */
-export function* shrinkPath(sim: Simulation, path: StatePath, isThorough: boolean): Generator<StatePath, void, undefined> {
+export function* shrinkPath(sim: Simulation, path: ShorterPath, isThorough: boolean): Generator<ShorterPath, void, undefined> {
   const { transitions } = path
   const count = transitions.length
   const seen = new Set([pathKey(path)])
@@ -82,13 +103,10 @@ export function* shrinkPath(sim: Simulation, path: StatePath, isThorough: boolea
     const key = pathKey(candidate)
     return candidate.transitions.length < count && !seen.has(key) && seen.add(key) !== undefined
   }
-  for (let size = count; size >= 1; size = Math.floor(size / 2))
-    for (let end = count; end > 0; end -= size) {
-      const from = Math.max(0, end - size)
-      for (const apply of [applySteps, applySimilarSteps]) {
-        const candidate = apply(sim, pathPrefix(path, from), transitions.slice(end))
-        if (isNew(candidate)) yield candidate
-      }
+  for (const removal of listRemovals(count, count > restartLength ? path.removal : undefined))
+    for (const apply of [applySteps, applySimilarSteps]) {
+      const candidate = apply(sim, pathPrefix(path, Math.max(0, removal.end - removal.size)), transitions.slice(removal.end))
+      if (isNew(candidate)) yield { ...candidate, removal }
     }
   for (let at = 0; at + 2 <= count; at++)
     for (const other of continuations(sim, pathPrefix(path, at))) {
@@ -103,6 +121,15 @@ export function* shrinkPath(sim: Simulation, path: StatePath, isThorough: boolea
           const candidate = applySteps(sim, other, transitions.slice(at + size))
           if (candidate.transitions.length === count - size + 2 && isNew(candidate)) yield candidate
         }
+}
+
+/** Returns the removals from `count` steps, largest and last first, but beginning after `previous`. */
+function listRemovals(count: number, previous: Removal | undefined): Removal[] {
+  const all: Removal[] = []
+  for (let size = count; size >= 1; size = Math.floor(size / 2)) for (let end = count; end > 0; end -= size) all.push({ size, end })
+  const isPending = ({ size, end }: Removal): boolean =>
+    previous === undefined || size < previous.size || (size === previous.size && end <= previous.end - size)
+  return [...all.filter(isPending), ...all.filter((removal) => !isPending(removal))]
 }
 
 export function lastStateOf({ states }: StatePath): State {

@@ -126,9 +126,15 @@ export class DriverTarget implements Target {
       step: createDriverStep(input?.action ?? action, input),
       of,
       hasCall: input !== null,
+      mayShareCall: (other) => this.#callOf(other.action) === this.#callOf(action),
       ...(disabled && input !== null && { isDeclined }),
       ...this.#expect(describeStep({ ...transition, args }), this.#variablesOf(sim, before), this.#variablesOf(sim, after), withoutBugs),
     }
+  }
+
+  #callOf(action: string): string {
+    const { actions } = this.adapter.greeting
+    return (Object.hasOwn(actions, action) && actions[action]?.of) || action
   }
 
   /** Applies the `actions` of the driver's first line. Returns null if the step makes no call. */
