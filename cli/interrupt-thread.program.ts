@@ -1,44 +1,70 @@
 /**
- * The thread that receives Ctrl-C. It sleeps inside `vm` scripts with `breakOnSigint`. While such a script runs, Node diverts SIGINT from
- * the listeners of the process to it, and aborts the innermost one. The scripts are nested, so that SIGINT stays diverted while the thread
- * handles a signal.
+ * The thread that receives termination signals beside the main thread. It ends the process soon after a second signal, and some seconds
+ * after SIGTERM or SIGHUP, whose senders do not try again. Each reaper then kills the child processes.
  */
 import { writeSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { runInThisContext } from 'node:vm'
-import { parentPort, workerData } from 'node:worker_threads'
-import { duplicateSignalMs, field, phase } from './interrupt-state.ts'
+import { type MessagePort, parentPort, workerData } from 'node:worker_threads'
+import { duplicateSignalMs, field, type Subscription } from './interrupt-state.ts'
+
+/** The time in which the main thread can exit by itself after a second signal, which runs its exit listeners. */
+const exitMs = 400
+/** The time in which a command can print its result and clean up after SIGTERM or SIGHUP. */
+const cleanupMs = 5000
+const noticeMs = 1000
 
 const shared = workerData as Int32Array
-let firstPressAt: number | null = null
-let mustQuit = false
+const port = parentPort as MessagePort
+let firstSignalAt: number | null = null
 
-function handleSignal(): void {
-  if (firstPressAt !== null && performance.now() - firstPressAt <= duplicateSignalMs) return
-  firstPressAt ??= performance.now()
-  const isRepeated = Atomics.add(shared, field.presses, 1) > 0
-  parentPort?.postMessage(null)
-  // The main thread gets a moment to exit by itself, which runs its exit listeners.
-  if (isRepeated) mustQuit = Atomics.wait(shared, field.stop, 0, 400) === 'timed-out'
-  else if (Atomics.wait(shared, field.heard, 0, 1000) === 'timed-out')
-    writeSync(2, '\ninterrupted, but a function of the model has not returned (press Ctrl-C again to quit)\n')
+function handleSignal(signal: NodeJS.Signals): void {
+  if (signal !== 'SIGINT') setTimeout(quit, cleanupMs)
+  if (firstSignalAt !== null) {
+    if (performance.now() - firstSignalAt > duplicateSignalMs) setTimeout(quit, exitMs)
+    return
+  }
+  firstSignalAt = performance.now()
+  const count = Atomics.add(shared, field.received, 1) + 1
+  port.postMessage(null)
+  setTimeout(() => {
+    if (Atomics.load(shared, field.noticed) < count) printNotice()
+  }, noticeMs)
 }
 
-function watch(depth: number): void {
-  const sleep = (): void => {
-    if (depth > 1) watch(depth - 1)
-    if (!mustQuit) Atomics.wait(shared, field.stop, 0)
-  }
-  Object.assign(globalThis, { sleep })
+function printNotice(): void {
   try {
-    runInThisContext('sleep()', { breakOnSigint: true })
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ERR_SCRIPT_EXECUTION_INTERRUPTED') handleSignal()
+    writeSync(2, '\ninterrupted, but a function has not returned (press Ctrl-C again to quit)\n')
+  } catch {
+    // After SIGHUP, the terminal is gone.
   }
 }
 
-if (Atomics.compareExchange(shared, field.phase, phase.starting, phase.watching) === phase.starting) {
-  watch(16)
-  Atomics.store(shared, field.phase, phase.ended)
-  Atomics.notify(shared, field.phase)
-  if (mustQuit) process.kill(process.pid, 'SIGINT')
+/** Ends the process by SIGINT, which a shell reports as status 130. */
+function quit(): void {
+  // After such a script, Node restores the default action of SIGINT, whatever listeners the main thread has.
+  runInThisContext('', { breakOnSigint: true })
+  process.kill(process.pid, 'SIGINT')
 }
+
+function acknowledge(count: number): void {
+  Atomics.add(shared, field.applied, count)
+  Atomics.notify(shared, field.applied)
+}
+
+// If this thread fails, the main thread must not wait for it.
+process.on('exit', () => acknowledge(2 ** 30))
+
+// libuv delivers signals to any thread, but Node installs these two hooks only in the main one.
+const { startListeningIfSignal, stopListeningIfSignal } = createRequire(process.execPath)('internal/process/signal')
+process.on('newListener', startListeningIfSignal).on('removeListener', stopListeningIfSignal)
+
+port.on('message', ({ signal, isListening }: Subscription) => {
+  if (isListening) process.on(signal, handleSignal)
+  else {
+    process.off(signal, handleSignal)
+    // The next stage of the command gets a first Ctrl-C of its own.
+    firstSignalAt = null
+  }
+  acknowledge(1)
+})

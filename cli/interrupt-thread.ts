@@ -1,50 +1,51 @@
-/** Receives Ctrl-C while the main thread is busy, which a signal listener cannot, because it needs the event loop. */
+/**
+ * Keeps the process stoppable while user code blocks the event loop. A signal listener removes the signal's default action, but cannot run
+ * without the event loop. So another thread listens whenever the main thread does, and ends the process if the main thread does not.
+ */
 
 import { Worker } from 'node:worker_threads'
-import { field, phase } from './interrupt-state.ts'
+import { field, type Subscription, terminationSignals } from './interrupt-state.ts'
 import { script } from './interrupt-thread.embedded.ts'
+import { addressSpaceLimit } from './jobs/address-space.ts'
 
-export interface InterruptWatch {
-  /** Calls the listener for each key press that it has not received yet. */
-  deliver(): void
-  /** Returns SIGINT to the listeners of the process. */
-  end(): void
+/** The time to wait for the thread, which includes its start. */
+const replyTimeoutMs = 5000
+
+const shared = new Int32Array(new SharedArrayBuffer(4 * Object.keys(field).length))
+let mayStart = false
+
+/** Lets `watchInterrupts` start the thread. Only the command line's own process may be ended by it. */
+export function allowInterruptThread(): void {
+  mayStart = true
 }
 
-/**
- * Calls `listener` for each Ctrl-C, from the event loop or from `deliver`. A second Ctrl-C ends the process even if neither runs. The
- * process's own SIGINT listeners receive only the signals that arrive while the worker is starting.
- */
-export function watchInterrupts(listener: () => void): InterruptWatch {
-  const shared = new Int32Array(new SharedArrayBuffer(4 * Object.keys(field).length))
-  const raise = (flag: number): void => {
-    Atomics.store(shared, flag, 1)
-    Atomics.notify(shared, flag)
-  }
-  let delivered = 0
-  const deliver = (): void => {
-    while (delivered < Atomics.load(shared, field.presses)) {
-      delivered++
-      raise(field.heard)
-      listener()
-    }
-  }
-  const worker = new Worker(script, { eval: true, execArgv: [], workerData: shared, resourceLimits: { codeRangeSizeMb: 8 } })
-  // If the worker cannot start, the listeners of the process keep receiving SIGINT.
-  worker.on('message', deliver).on('error', () => {})
+/** Starts the thread, once. Call it before running a user's file or driver. Bundled models need no thread, since their steps are short. */
+export function watchInterrupts(): void {
+  if (!mayStart) return
+  mayStart = false
+  // V8 aborts the process if it cannot reserve address space for a thread.
+  if (addressSpaceLimit() < Number.POSITIVE_INFINITY) return
+  const options = { eval: true, execArgv: ['--expose-internals'], env: {}, workerData: shared, resourceLimits: { codeRangeSizeMb: 8 } }
+  const worker = new Worker(script, options)
+  // If the thread fails, the listeners of the process still receive the signals.
+  worker.on('message', countInterrupts).on('error', () => {})
   worker.unref()
-  return {
-    deliver,
-    end: () => {
-      worker.off('message', deliver)
-      raise(field.stop)
-      raise(field.heard)
-      if (Atomics.compareExchange(shared, field.phase, phase.starting, phase.ended) === phase.starting) return
-      Atomics.wait(shared, field.phase, phase.watching, 1000)
-      // Node has restored the default action, and installs its handler again only for a first listener.
-      const listeners = process.rawListeners('SIGINT') as NodeJS.SignalsListener[]
-      process.removeAllListeners('SIGINT')
-      for (const other of listeners) process.on('SIGINT', other)
-    },
+  let sent = 0
+  // It waits for the thread, because user code may block right after a listener is added, or raise a signal right after one is removed.
+  const subscribe = (name: string | symbol, isListening: boolean): void => {
+    const signal = terminationSignals.find((one) => one === name)
+    if (signal === undefined) return
+    worker.postMessage({ signal, isListening } satisfies Subscription)
+    Atomics.wait(shared, field.applied, sent++, replyTimeoutMs)
   }
+  process.on('newListener', (name) => process.listenerCount(name) === 0 && subscribe(name, true))
+  process.on('removeListener', (name) => process.listenerCount(name) === 0 && subscribe(name, false))
+  for (const signal of terminationSignals) if (process.listenerCount(signal) > 0) subscribe(signal, true)
+}
+
+/** Returns how many signals the thread has received. It needs no turn of the event loop. */
+export function countInterrupts(): number {
+  const count = Atomics.load(shared, field.received)
+  Atomics.store(shared, field.noticed, count)
+  return count
 }

@@ -2,20 +2,15 @@
 
 import { clock } from '../core/clock.ts'
 import { duplicateSignalMs } from './interrupt-state.ts'
+import { countInterrupts } from './interrupt-thread.ts'
 import { exitStatus, type Io } from './io.ts'
 import type { ProgressLine } from './output/progress.ts'
 
 /**
  * Installs a Ctrl-C handler. The first Ctrl-C aborts the returned signal; the second exits the process. `end` removes the handler.
  * @param activity completes the notice "interrupted; stopping ..."
- * @param mayBlock whether the work may keep the event loop from running. Handling that costs a thread.
  */
-export function handleInterrupts(
-  io: Io,
-  progress: ProgressLine,
-  activity = 'the search',
-  mayBlock = false,
-): { readonly signal: AbortSignal; end(): void } {
+export function handleInterrupts(io: Io, progress: ProgressLine, activity = 'the search'): { readonly signal: AbortSignal; end(): void } {
   const controller = new AbortController()
   const { now = clock.wall } = io
   let first: number | null = null
@@ -27,17 +22,21 @@ export function handleInterrupts(
     controller.abort()
     io.stderr.write(`interrupted; stopping ${activity} (press Ctrl-C again to quit immediately)\n`)
   }
-  const removeListener = io.onInterrupt(interrupt)
-  const watch = mayBlock ? io.watchInterrupts?.(interrupt) : undefined
-  if (watch === undefined) return { signal: controller.signal, end: removeListener }
+  /** Whether the interrupt thread has reported a signal that has yet to reach the listener. */
+  let isAhead = false
+  const end = io.onInterrupt(() => {
+    if (isAhead) first = now()
+    else interrupt()
+    isAhead = false
+  })
+  const earlier = countInterrupts()
   // Blocking work reads `aborted` periodically, which is its only chance to receive the key press.
   const isAborted = (): boolean => {
-    watch.deliver()
+    if (countInterrupts() > earlier && first === null) {
+      isAhead = true
+      interrupt()
+    }
     return first !== null
-  }
-  const end = (): void => {
-    watch.end()
-    removeListener()
   }
   return { signal: Object.defineProperty(controller.signal, 'aborted', { get: isAborted }), end }
 }

@@ -1,10 +1,8 @@
 /** The CLI's access to streams, signals and the environment. Tests substitute it to run commands in-process. */
 
-import { isMainThread } from 'node:worker_threads'
 import { clock as timeSource } from '../core/clock.ts'
 import { redact } from '../core/redact.ts'
-import { type InterruptWatch, watchInterrupts } from './interrupt-thread.ts'
-import { addressSpaceLimit } from './jobs/address-space.ts'
+import { terminationSignals } from './interrupt-state.ts'
 
 export interface Output {
   write(text: string): void
@@ -23,8 +21,6 @@ export interface Io {
   readonly cwd: string
   /** Calls `listener` on each SIGINT, SIGTERM or SIGHUP. Returns a function that removes it. */
   onInterrupt(listener: () => void): () => void
-  /** Reports SIGINT even while the thread is busy. Call it after `onInterrupt`. */
-  readonly watchInterrupts?: (listener: () => void) => InterruptWatch
   /** Sets V8's flags for a long computation. Call it late, because threads and built-in modules then load more slowly. */
   readonly tuneCompiler?: () => void
   /** A monotonic clock in milliseconds. */
@@ -54,8 +50,6 @@ export function writeData({ data, stdout }: Io, text: string): void {
   output.write(text)
 }
 
-const terminationSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
-
 /** Returns the `Io` of the real process. A closed pipe, as with `| head`, is not an error. */
 export function processIo(): Io {
   return {
@@ -69,8 +63,6 @@ export function processIo(): Io {
         for (const signal of terminationSignals) process.off(signal, listener)
       }
     },
-    // V8 aborts the process if it cannot reserve address space for a thread.
-    ...(isMainThread && addressSpaceLimit() === Number.POSITIVE_INFINITY && { watchInterrupts }),
     exitNow: (status) => process.exit(status),
   }
 }

@@ -268,7 +268,6 @@ export default defineModel({
     const next = "Next == x' = 1 /\\ \\A a, b, c, d \\in 1..1000 : a + b + c + d + x > 0"
     writeFileSync(join(folder, 'Busy.tla'), `---- MODULE Busy ----\nEXTENDS Naturals, TLC\nVARIABLE x\nInit == x = 0\n${next}\n====\n`)
     writeFileSync(join(folder, 'Busy.cfg'), 'INIT Init NEXT Next')
-    // A signal that arrives before the watching thread has started waits for the event loop, so the key is pressed until it is noticed.
     let presses: NodeJS.Timeout | undefined
     const { status, stdout } = await start(['check', 'Busy.tla'], folder, (text, kill) => {
       if (text.includes('constants')) presses = setInterval(() => kill('SIGINT'), 1500)

@@ -1,7 +1,9 @@
 /** The `--driver` options, which `check`, `explore`, `replay` and `fuzz` share. */
+
 import type { Command as Commander } from 'commander'
 import { badOption } from '../../core/errors.ts'
 import type { DriverProcess } from '../../traces/drivers/driver-process.ts'
+import { watchInterrupts } from '../interrupt-thread.ts'
 import type { Io } from '../io.ts'
 import type { DriverFlags } from '../output/reproduce.ts'
 import { parseDuration, validatedText } from '../quantities.ts'
@@ -37,6 +39,7 @@ export async function withDriver<T>(
   io: Io,
   use: (process: DriverProcess) => Promise<T>,
 ): Promise<T> {
+  watchInterrupts()
   const { withDriverProcess } = await import('../../traces/drivers/driver-process.ts')
   return withDriverProcess(
     { driver, cwd: io.cwd, ...(driverTimeout !== undefined && { driverTimeoutMs: parseDuration(driverTimeout) }) },

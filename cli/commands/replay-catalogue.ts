@@ -20,7 +20,7 @@ export interface CatalogueFlags extends TargetChoice, ResultFlags, SelectionFlag
 /** Replays the catalogue of anomalies on the user's system, prints the result, and returns the exit status. */
 export async function replayCatalogue(system: DefinedSystem, flags: CatalogueFlags, io: Io): Promise<number> {
   const { level, schedules } = flags
-  const { signal, end } = handleInterrupts(io, silentProgress(), 'after this step', true)
+  const { signal, end } = handleInterrupts(io, silentProgress(), 'after this step')
   try {
     const { text: _, ...result } = await system.check({
       signal,

@@ -132,7 +132,7 @@ export async function runOnTarget(
     requireStep(breakAt, replayed.transitions.length, 'the trace')
     await attachDebugger(io)
   }
-  const interrupted = handleInterrupts(io, silentProgress(), 'after this step', looksLikeFile(on))
+  const interrupted = handleInterrupts(io, silentProgress(), 'after this step')
   const { signal } = interrupted
   const finish = (outcome: ReplayOutcome): Promise<number> => reportRuns(request, outcome, signal.aborted, io)
   if (isSystem(target)) return finish(await replayOnSystem(target, request, signal).finally(() => interrupted.end()))

@@ -8,7 +8,6 @@ import { clock, type Io } from '../io.ts'
 import { needsIsolation, repeatIsolated } from '../jobs/isolated-check.ts'
 import type { CheckOutcome, CheckRunner } from '../jobs/outcome.ts'
 import { takeSnapshot } from '../jobs/snapshot.ts'
-import { looksLikeFile } from '../loading/default-export.ts'
 import { loadModel } from '../loading/load-model.ts'
 import { type ProgressLine, progressText } from '../output/progress.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
@@ -32,7 +31,7 @@ export async function runTables(
   parallel?: ParallelRunOptions,
 ): Promise<readonly TableResult[]> {
   const snapshot = takeSnapshot((await loadModel(request.model, io.cwd)).parts)
-  const interruption = handleInterrupts(io, progress, 'the search', looksLikeFile(request.model))
+  const interruption = handleInterrupts(io, progress)
   const { timeMs, constants, ...limits } = pick(request, tableOptionNames)
   const now = clock(io)
   const began = now()

@@ -17,7 +17,6 @@ import { handleInterrupts, runInSlices } from '../interrupt.ts'
 import { clock, type Io } from '../io.ts'
 import { ExpansionThreads } from '../jobs/expansion-threads.ts'
 import { SpareWalkThread } from '../jobs/walk-thread.ts'
-import { looksLikeFile } from '../loading/default-export.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
 
@@ -52,9 +51,7 @@ export async function search(
   const request = { ...userRequest, workers }
   const { strategy = 'bfs' } = request
   const progress = createCommandProgress(json, io, isWalkStrategy(strategy))
-  // Every step of a bundled model is short.
-  const mayBlock = looksLikeFile(request.model)
-  const interruption = signal === undefined ? handleInterrupts(io, progress, 'the search', mayBlock) : { signal, end: () => {} }
+  const interruption = signal === undefined ? handleInterrupts(io, progress) : { signal, end: () => {} }
   const walkThread = workers > 1 && request.strategy === undefined && request.driver === undefined ? new SpareWalkThread(request, io) : null
   const threads = workers > 1 && strategy === 'bfs' && request.driver === undefined ? new ExpansionThreads(request, io) : null
   try {
@@ -101,7 +98,7 @@ export async function search(
 export function createSimulationRunner(session: DriverSession, json: boolean, io: Io): SimulationRunner {
   return async (options) => {
     const progress = createCommandProgress(json, io)
-    const { signal, end } = handleInterrupts(io, progress, 'the simulation', false)
+    const { signal, end } = handleInterrupts(io, progress, 'the simulation')
     try {
       return await session.simulate({
         ...options,

@@ -47,7 +47,7 @@ async function writeGraph(file: string, check: ExportedCheck, io: Io): Promise<G
   const { instance, result, request, json } = check
   const format = /\.json$/i.test(file) ? createJsonFormat(instance) : createDotFormat(instance)
   const progress = createCommandProgress(json, io)
-  const { signal, end } = handleInterrupts(io, progress, 'the export', true)
+  const { signal, end } = handleInterrupts(io, progress, 'the export')
   try {
     return await streamFileAtomically(resolve(io.cwd, file), async (write) => {
       write(format.header)

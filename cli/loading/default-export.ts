@@ -1,9 +1,11 @@
 /** Imports a user's TypeScript or JavaScript file, such as a model, a specification or a replay target. It does not load the checker. */
+
 import { existsSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { UserError } from '../../core/errors.ts'
+import { watchInterrupts } from '../interrupt-thread.ts'
 import { prepareLoading } from './install-hooks.ts'
 import { describeLoadFailure } from './load-failure.ts'
 import { compileStandalone, runStandalone } from './standalone-module.ts'
@@ -47,6 +49,7 @@ export async function loadDefaultExport<T>(
   if (!statSync(path).isFile() || !/\.[cm]?[jt]s$/.test(path)) {
     throw new UserError('bad-file', `${shown}: not ${withArticle(noun)} file; give the path of a .ts, .mts, .js or .mjs file`)
   }
+  watchInterrupts()
   const tsconfig = await chooseTsconfig(path)
   userFiles.push({ path, shown, configurations: tsconfig.inputs })
   const loaded = await importModule(path, shown, tsconfig, isOnlyFile)

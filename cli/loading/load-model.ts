@@ -1,4 +1,5 @@
 /** Resolves a model argument to a bundled model, a TLA+ specification, or the default export of a TypeScript or JavaScript file. */
+
 import { existsSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import type { Model } from '../../checker/index.ts'
@@ -7,6 +8,7 @@ import { UserError } from '../../core/errors.ts'
 import { launcher } from '../../core/launcher.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { modelNamed, modelNames } from '../../models/by-name.ts'
+import { watchInterrupts } from '../interrupt-thread.ts'
 import { campaignKind, type LoadedCampaign } from './campaign-file.ts'
 import { type ExportKind, type LoadOptions, loadDefaultExport, looksLikeFile } from './default-export.ts'
 import { addImport, importedFiles, sourceFilesOf } from './import-graph.ts'
@@ -101,6 +103,7 @@ export function chooseRecordedModel(recorded: string, override: string | undefin
 }
 
 async function loadSpecification(specification: SpecificationName, cwd: string): Promise<LoadedModel> {
+  watchInterrupts()
   const [{ loadTla }, { specificationFiles }] = await Promise.all([import('../../tla/index.ts'), import('../../tla/files.ts')])
   const { config, strict, trustSymmetry, retranslate, modulePath } = specification
   const absolute = resolve(cwd, specification.path)
