@@ -1,10 +1,12 @@
 /** The `search.json` file of a checkpoint: which search it belongs to, how far that search got, and how many bytes of `states` are valid. */
+
 import { readFileSync } from 'node:fs'
 import { crc32 } from 'node:zlib'
 import { z } from 'zod'
 import { type Checkpoint, semanticsVersion } from '../../checker/internal.ts'
 import { thrownText } from '../../core/errors.ts'
 import type { Json } from '../../core/json.ts'
+import { decodeText } from '../../io/text-file.ts'
 import { writeFileAtomically } from '../../io/whole-file.ts'
 import { packageVersion } from '../package.ts'
 import type { SearchIdentity } from './identity.ts'
@@ -136,7 +138,7 @@ export function writeManifest(path: string, content: Omit<Manifest, 'semantics' 
 export function readManifest(path: string): Manifest | { readonly problem: string } {
   let data: unknown
   try {
-    data = JSON.parse(readFileSync(path, 'utf8').replace(/^\uFEFF/, ''))
+    data = JSON.parse(decodeText(readFileSync(path)))
   } catch (error) {
     return { problem: `cannot be read (${thrownText(error)})` }
   }

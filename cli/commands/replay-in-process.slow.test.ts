@@ -39,10 +39,10 @@ describe('counterpoint replay --on', () => {
 
   it('prints the steps as JSON and saves the observed history', async () => {
     const { stdout } = await replay('one-entry.json', '--on', 'yjs', '--level', 'one entry', '--json', '--out', 'seen.edn')
-    const { verdict, steps, judged } = JSON.parse(stdout) as { verdict: string; steps: { isAllowed: boolean }[]; judged: object }
-    expect({ verdict, judged }).toEqual({
+    const { verdict, steps, finding } = JSON.parse(stdout) as { verdict: string; steps: { isAllowed: boolean }[]; finding: object }
+    expect({ verdict, finding }).toEqual({
       verdict: 'reproduced',
-      judged: { violated: true, text: 'at the end, the replicas count 1 and 1 of 2 increments' },
+      finding: { violated: true, text: 'at the end, the replicas count 1 and 1 of 2 increments' },
     })
     expect(steps.every(({ isAllowed }) => isAllowed)).toBe(true)
     expect(readFileSync(join(folder, 'seen.edn'), 'utf8')).toContain('{:process "replica 1", :type :ok, :f :read, :value 1, :index 11}')

@@ -96,7 +96,7 @@ describe.skipIf(missing !== null)(`counterpoint replay --on postgres${missing ==
   it('reports in JSON that repeatable read prevents the lost update', async () => {
     const { status, stdout } = await runCli(['replay', lostUpdate, '--on', 'postgres', '--level', 'repeatable read', '--json'])
     const { steps, ...document } = JSON.parse(stdout)
-    expect([status, document]).toMatchObject([0, { verdict: 'prevented', step: 7, kept: null, judged: null }])
+    expect([status, document]).toMatchObject([0, { verdict: 'prevented', step: 7, kept: null, finding: null }])
     expect(steps.at(-1)).toMatchObject({ step: 7, outcome: { kind: 'error', code: '40001' }, isAllowed: false })
   })
 

@@ -291,7 +291,7 @@ export function toJsonDocument({
       facts,
     })),
     history,
-    judged: finding,
+    finding,
     seconds,
   }
 }

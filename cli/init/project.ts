@@ -1,8 +1,10 @@
 /** Detects the conventions of the project that `init` adds files to. */
+
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, sep } from 'node:path'
 import { thrownText, UserError } from '../../core/errors.ts'
 import { listAncestors } from '../../io/ancestors.ts'
+import { decodeText } from '../../io/text-file.ts'
 
 export interface ProjectSetup {
   /** The directory of the nearest package.json, or null if there is none. */
@@ -84,7 +86,7 @@ export function detectProject(directory: string): ProjectSetup {
 
 function readManifest(file: string): PackageManifest {
   try {
-    return (JSON.parse(readFileSync(file, 'utf8').replace(/^\uFEFF/, '')) as PackageManifest | null) ?? {}
+    return (JSON.parse(decodeText(readFileSync(file))) as PackageManifest | null) ?? {}
   } catch (error) {
     throw new UserError('bad-file', `${file}: cannot be read as JSON (${thrownText(error)}); correct the file`)
   }

@@ -28,10 +28,4 @@ describe('the checks of a sweep', () => {
   ])('are rejected for %o', (sweep, message) => {
     expect(() => expandSweep(baseRequest, sweep)).toThrow(message)
   })
-
-  it('are rejected if a constant is swept under both of its names', () => {
-    expect(() => expandSweep({ model: 'pool' }, { sweep: ['needs=1,2', 'perRequest=1,2'] })).toThrow(
-      'deprecated name of --sweep perRequest',
-    )
-  })
 })

@@ -60,7 +60,7 @@ function compareValue({ planned, outcome }: ReplayedStep): StepMismatch | null |
   return isCallStep(planned) && outcome.kind === 'ok' ? planned.compare?.(outcome.value) : undefined
 }
 
-/** Tests whether the model disables an executed call, and the system either refused it or visibly did not do what it used to. */
+/** Tests whether the model disables an executed call, and the system either refused it or visibly did not do what the trace recorded. */
 export function wasDeclined({ planned, outcome, isAllowed: isExpected }: ReplayedStep): boolean {
   if (!isCallStep(planned) || planned.isDeclined === undefined) return false
   return outcome.kind === 'ok' ? isExpected && planned.isDeclined(outcome.value) : outcome.kind === 'error' && outcome.definite

@@ -128,3 +128,8 @@ describe('validate with invalid input', () => {
     expect(validate(raft, [{ action: 'retry', args: [[0, 1]] }], { constants: { drops: 1 } }).verdict).toBe('impossible')
   })
 })
+
+it('translates the former name of a constant in a header', () => {
+  const { header } = readLog('{"model": "pool", "constants": {"needs": 2}}\n{"action": "ask"}', 'x')
+  expect(header.constants).toEqual({ perRequest: 2 })
+})

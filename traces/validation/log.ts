@@ -2,11 +2,13 @@
  * Parses logs of real runs in JSON Lines format: an optional header, then one event per line in execution order. Blank lines and lines
  * starting with # are ignored. Events may be partial; only the fields present are checked against the model.
  */
+
 import { z } from 'zod'
 import { type Json, UserError } from '../../checker/index.ts'
 import { thrownText } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
 import { normalizeText } from '../../io/text-file.ts'
+import { migrateConstants } from '../../models/former-constants.ts'
 
 /** A partial observation of one step of a real run. */
 export interface LogEvent {
@@ -60,7 +62,9 @@ export function readLog(text: string, where: string): Log {
     else throw badLogError(location, 'a header can only be the first line; remove it, or validate each run separately')
   }
   requireEvents(events, where)
-  return { header: header ?? {}, events }
+  const { model, constants } = header ?? {}
+  const migrated = model !== undefined && constants !== undefined && { constants: migrateConstants(model, constants, true) }
+  return { header: { ...header, ...migrated }, events }
 }
 
 /** @throws UserError `bad-log` if there are no events */

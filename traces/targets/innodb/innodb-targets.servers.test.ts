@@ -64,9 +64,9 @@ function on(product: string, programs: InnodbPrograms | null, remedy: string, te
 type Run = (target: string, level: string) => Promise<string>
 
 on('MySQL', testedMysql, addedRemedy, (run) => {
-  it('is accepted by both targets, and the mariadb target suggests --on mysql', async () => {
+  it('is accepted by the mysql target, and rejected by the mariadb target', async () => {
     expect(await run('mysql', 'repeatable read')).toMatch(/^MySQL [\d.]+, repeatable read: reproduced: /)
-    expect(await run('mariadb', 'repeatable read')).toMatch(/^MySQL [\d.]+ \(use --on mysql\), repeatable read: reproduced: /)
+    await expect(run('mariadb', 'repeatable read')).rejects.toThrow(/^--on mariadb: this server is MySQL [\d.]+; use --on mysql$/)
   })
 })
 

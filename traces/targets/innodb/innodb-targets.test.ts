@@ -26,7 +26,6 @@ describe('the heading of a replay', () => {
   it.each([
     ['mariadb', 'MariaDB 11.8', 'MariaDB 11.8.9'],
     ['mysql', 'MySQL 9.6', 'MySQL 9.6.0'],
-    ['mariadb', 'MySQL 9.6', 'MySQL 9.6.0 (use --on mysql)'],
   ] as const)('names the actual product for --on %s with %s', async (target, name, heading) => {
     expect(headingOf(target, await server(name))).toBe(heading)
   })

@@ -86,15 +86,13 @@ function openDatabase(
 }
 
 /**
- * Returns the server's display name. For backward compatibility, the `mariadb` target also accepts a MySQL server.
- *
- * @throws UserError `bad-option` if the `mysql` target is used with a MariaDB server
+ * Returns the server's display name.
+ * @throws UserError `bad-option` if the server is the other product
  */
 export function headingOf(target: 'mariadb' | 'mysql', { product, version }: InnodbServer): string {
-  const name = withVersion(product, version)
-  if (target === product.toLowerCase()) return name
-  if (target === 'mysql') throw new UserError('bad-option', `--on mysql: this server is ${product} ${version}; use --on mariadb`)
-  return `${name} (use --on mysql)`
+  const fitting = product.toLowerCase()
+  if (target === fitting) return withVersion(product, version)
+  throw new UserError('bad-option', `--on ${target}: this server is ${product} ${version}; use --on ${fitting}`)
 }
 
 /**
