@@ -27,6 +27,8 @@ export interface ConnectionState {
   ownsTransaction: boolean
   /** Whether the open transaction is past the point at which it can import a snapshot. */
   hasQueried: boolean
+  /** Whether one of the adapter's own queries has run in the open transaction. */
+  wasBorrowed: boolean
   /** The call that has begun the open transaction or taken the first session lock. */
   owner: RunCall | undefined
   hasSessionLocks: boolean
@@ -51,6 +53,7 @@ export function createConnectionState(dialect: SqlDialectName, client: SqlClient
     held: new Set<string>(),
     ownsTransaction: false,
     hasQueried: false,
+    wasBorrowed: false,
     owner: undefined,
     hasSessionLocks: false,
     mayHaveSessionLocks: false,

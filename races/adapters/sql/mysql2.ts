@@ -9,7 +9,7 @@ import type { Patches } from '../../../runtime/patches.ts'
 import { runOutside } from '../../scheduler/context.ts'
 import type { RunCall } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
-import type { SqlClient } from './database.ts'
+import type { SideConnection, SqlClient } from './database.ts'
 import { bindToCaller, findSqlScheduler, type SqlScheduler } from './sql-scheduler.ts'
 
 type Callback = (error?: unknown, ...results: unknown[]) => void
@@ -24,7 +24,7 @@ interface MysqlCommand extends EventEmitter {
   onResult?: Callback | undefined
 }
 
-interface MysqlConnection extends EventEmitter {
+export interface MysqlConnection extends EventEmitter {
   readonly config: Readonly<Record<'host' | 'port' | 'socketPath', unknown>>
   readonly stream: net.Socket
   readonly threadId: number
@@ -235,18 +235,22 @@ function wrapConnection(connection: MysqlConnection, Connection: MysqlModule['Co
       const overrides = { pool: undefined, database: undefined, queryFormat: undefined, namedPlaceholders: false, typeCast: true }
       const values = { supportBigNumbers: true, dateStrings: true }
       const config = Object.assign(Object.create(Object.getPrototypeOf(connection.config)), connection.config, overrides, values)
-      const own = new Connection({ config })
-      // The next query reports a lost connection.
-      own.on('error', () => {})
-      const close = (): Promise<void> =>
-        new Promise<void>((resolve) => bypassPatch(() => own.end(() => resolve()))).then(() => void own.stream.end())
-      await ask(own, 'do 0').catch((error: unknown) => {
-        own.stream.destroy()
-        throw error
-      })
-      return { query: (sql) => ask(own, sql).then(listRows), isBorrowed: false, close }
+      return connectOwnConnection(new Connection({ config }))
     },
   }
+}
+
+/** Waits until a new connection for the adapter's own queries has logged in. It rejects with the reason if that fails. */
+export async function connectOwnConnection(own: MysqlConnection): Promise<SideConnection> {
+  // The next query reports a lost connection.
+  own.on('error', () => {})
+  const close = (): Promise<void> =>
+    new Promise<void>((resolve) => bypassPatch(() => own.end(() => resolve()))).then(() => void own.stream.end())
+  await ask(own, 'do 0').catch((error: unknown) => {
+    own.stream.destroy()
+    throw error
+  })
+  return { query: (sql) => ask(own, sql).then(listRows), isBorrowed: false, close }
 }
 
 /** Whether the adapter is queuing a command of its own, which the patch must leave alone. */

@@ -6,7 +6,7 @@ import { plural } from '../../../core/text/quantities.ts'
 import type { Patches } from '../../../runtime/patches.ts'
 import { runOutside } from '../../scheduler/context.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
-import type { SqlClient } from './database.ts'
+import type { SideConnection, SqlClient } from './database.ts'
 import { fillParameters, findPostgresParser } from './postgres-values.ts'
 import { bindToCaller, findSqlScheduler, type SqlScheduler } from './sql-scheduler.ts'
 
@@ -46,10 +46,13 @@ interface PgPool {
   _release(client: object, ...rest: unknown[]): void
 }
 
-interface PgModule {
+export interface PgModule {
   readonly Client: { new (config: object): PgClient; readonly prototype: PgClient }
   readonly Pool: { readonly prototype: PgPool }
 }
+
+/** The adapter's own clients, which the patches leave alone. */
+const ownClients = new WeakSet<PgClient>()
 
 export function adaptPg({ patches, onModule, cancellation }: AdapterEnvironment): AdapterSession {
   const scheduler = findSqlScheduler('postgres', cancellation)
@@ -67,11 +70,11 @@ export function adaptPg({ patches, onModule, cancellation }: AdapterEnvironment)
 function patchClient({ Client }: PgModule, patches: Patches, scheduler: SqlScheduler): void {
   const { query, connect, end } = Client.prototype
   const wrappers = new WeakMap<PgClient, SqlClient>()
-  const wrap = (client: PgClient): SqlClient => getOrMake(wrappers, client, () => wrapClient(client, Client, { query, connect, end }))
+  const wrap = (client: PgClient): SqlClient => getOrMake(wrappers, client, () => wrapClient(client, Client, query))
 
   patches.replace(Client.prototype, 'query', () => {
     return function scheduleQuery(this: PgClient, config, values, callback) {
-      if (config === null || config === undefined) return query.call(this, config)
+      if (config === null || config === undefined || ownClients.has(this)) return query.call(this, config)
       const options = typeof config === 'string' ? { text: config } : config
       const sql = String(options.text ?? options.cursor?.text ?? this.connection.parsedStatements?.[options.name ?? ''] ?? '')
       const parameters = typeof values === 'function' ? undefined : values
@@ -124,6 +127,7 @@ function patchClient({ Client }: PgModule, patches: Patches, scheduler: SqlSched
 
   patches.replace(Client.prototype, 'connect', () => {
     return function connectOutside(this: PgClient, callback) {
+      if (ownClients.has(this)) return connect.call(this)
       const release = scheduler.hold('a new PostgreSQL connection')
       return deliver(runOutside(async () => connect.call(this)).finally(release), callback)
     }
@@ -131,6 +135,7 @@ function patchClient({ Client }: PgModule, patches: Patches, scheduler: SqlSched
 
   patches.replace(Client.prototype, 'end', () => {
     return function scheduleEnd(this: PgClient, callback) {
+      if (ownClients.has(this)) return end.call(this)
       const call = scheduler.findCaller()
       const send = async (): Promise<void> => void (await end.call(this))
       if (call === undefined) return deliver(scheduler.cancellation.barrier?.then(send) ?? runOutside(send), callback)
@@ -203,8 +208,7 @@ async function sendQuery(client: PgClient, query: PgClient['query'], config: PgQ
   }
 }
 
-function wrapClient(client: PgClient, Client: PgModule['Client'], original: Pick<PgClient, 'query' | 'connect' | 'end'>): SqlClient {
-  const { query, connect, end } = original
+function wrapClient(client: PgClient, Client: PgModule['Client'], query: PgClient['query']): SqlClient {
   const parameters = client.connectionParameters
   // Only recent versions of `pg` keep the transaction status.
   let status = 'I'
@@ -212,11 +216,6 @@ function wrapClient(client: PgClient, Client: PgModule['Client'], original: Pick
     status = message.status
   }
   let isListening = false
-  const ask = async (target: PgClient, text: string): Promise<object[][]> => {
-    // The application may have replaced the parsers of `pg`.
-    const config = { text, types: { getTypeParser: findPostgresParser } }
-    return [await sendQuery(target, query, config)].flat().map(({ rows }) => rows)
-  }
   return {
     databaseKey: `${parameters.host === 'localhost' ? '127.0.0.1' : parameters.host}:${parameters.port}/${parameters.database}`,
     get announcedId() {
@@ -225,7 +224,7 @@ function wrapClient(client: PgClient, Client: PgModule['Client'], original: Pick
     query(text) {
       if (!isListening) client.connection.prependListener('readyForQuery', onReady)
       isListening = true
-      return ask(client, text)
+      return ask(client, query, text)
     },
     isInTransaction: () => status !== 'I',
     isAutocommit: () => true,
@@ -235,18 +234,29 @@ function wrapClient(client: PgClient, Client: PgModule['Client'], original: Pick
       // The password is not enumerable.
       const password = client.password ?? parameters.password
       const limits = { statement_timeout: false, query_timeout: false, lock_timeout: false, binary: false }
-      const own = new Client({ ...parameters, ...limits, password })
-      // The next query reports a lost connection.
-      own.on('error', () => {})
-      try {
-        await connect.call(own)
-      } catch (error) {
-        own.connection.stream.destroy()
-        throw error
-      }
-      return { query: (text) => ask(own, text), isBorrowed: false, close: async () => void (await end.call(own)) }
+      return connectOwnClient(new Client({ ...parameters, ...limits, password }))
     },
   }
+}
+
+/** Connects a new client for the adapter's own queries. It rejects with the reason if the login fails. */
+export async function connectOwnClient(own: PgClient): Promise<SideConnection> {
+  ownClients.add(own)
+  // The next query reports a lost connection.
+  own.on('error', () => {})
+  try {
+    await own.connect()
+  } catch (error) {
+    own.connection.stream.destroy()
+    throw error
+  }
+  return { query: (text) => ask(own, own.query, text), isBorrowed: false, close: async () => void (await own.end()) }
+}
+
+async function ask(client: PgClient, query: PgClient['query'], text: string): Promise<object[][]> {
+  // The application may have replaced the parsers of `pg`.
+  const config = { text, types: { getTypeParser: findPostgresParser } }
+  return [await sendQuery(client, query, config)].flat().map(({ rows }) => rows)
 }
 
 function describe(results: PgResult | PgResult[]): string {

@@ -1,5 +1,6 @@
 /** The adapter's own exchanges with a MariaDB or MySQL server. */
-import { createHash } from 'node:crypto'
+import type { SideConnection } from '../sql/database.ts'
+import { type Login, logInToMysql } from './logins.ts'
 import {
   commands,
   decodeColumn,
@@ -12,7 +13,6 @@ import {
   readStatus,
   statusFlags,
 } from './mysql-packets.ts'
-import type { Wire } from './protocol.ts'
 import { identityMarker, SqlChannel, type SqlIdentity } from './sql-channel.ts'
 
 export class MysqlError extends Error {
@@ -27,16 +27,6 @@ export class MysqlError extends Error {
     this.reply = reply
   }
 }
-
-export const capabilities = {
-  compress: 0x20,
-  protocol41: 0x200,
-  tls: 0x800,
-  secureConnection: 0x8000,
-  pluginAuthentication: 0x80000,
-} as const
-const utf8mb4 = 45
-const nativePassword = 'mysql_native_password'
 
 export class MysqlChannel extends SqlChannel {
   status: number = statusFlags.autocommit
@@ -94,37 +84,8 @@ export class MysqlChannel extends SqlChannel {
     return { id: Number(row[identityMarker]), user: String(row.user).replace(/@[^@]*$/, ''), socketName: String(row.socket) }
   }
 
-  async openSibling({ user }: SqlIdentity): Promise<SqlChannel> {
-    const { isEncrypted } = this.wire
-    const { protocol41, secureConnection, pluginAuthentication, tls } = capabilities
-    const options = Buffer.alloc(32)
-    options.writeUInt32LE(protocol41 | secureConnection | pluginAuthentication | (isEncrypted ? tls : 0))
-    options.writeUInt32LE(2 ** 30, 4)
-    options[8] = utf8mb4
-    const readGreeting = (wire: Wire): Promise<Buffer> => wire.exchange(Buffer.alloc(0), measurePacket)
-    let greeting: Buffer | undefined
-    const wire = await this.wire.negotiateSibling(async (plain) => {
-      greeting = await readGreeting(plain)
-      await plain.exchange(encodePacket(1, options), null)
-    })
-    try {
-      greeting ??= await readGreeting(wire)
-      const start = greeting.indexOf(0, 5) + 5
-      const proof = provePassword(Buffer.concat([greeting.subarray(start, start + 8), greeting.subarray(start + 27, start + 39)]))
-      const login = encodePacket(isEncrypted ? 2 : 1, options, `${user}\0`, [proof.length], proof, `${nativePassword}\0`)
-      let reply = await wire.exchange(login, measurePacket)
-      // The server asks for another method, or repeats this one with a new challenge.
-      if (reply[4] === headers.end)
-        reply = await wire.exchange(
-          encodePacket(reply.readUInt8(3) + 1, provePassword(reply.subarray(reply.indexOf(0, 4) + 1))),
-          measurePacket,
-        )
-      if (reply[4] !== headers.ok) throw new Error('the server requires a password')
-    } catch (error) {
-      wire.close()
-      throw error
-    }
-    return new MysqlChannel(wire)
+  logIn(login: Login): Promise<SideConnection> {
+    return logInToMysql(login)
   }
 
   reset(): Promise<unknown> {
@@ -149,14 +110,4 @@ export interface MysqlReply {
 function decodeRows({ columns = [], rows }: MysqlResult): object[] {
   const decoded = columns.map(decodeColumn)
   return rows.map((row) => decodeTextRow(row, decoded))
-}
-
-/** Answers a challenge of `mysql_native_password`. Without a password, the answer is empty for every method. */
-function provePassword(challenge: Buffer): Uint8Array {
-  const password = process.env.MYSQL_PWD
-  if (!password) return Buffer.alloc(0)
-  const hash = (...parts: Buffer[]): Buffer => createHash('sha1').update(Buffer.concat(parts)).digest()
-  const key = hash(Buffer.from(password))
-  const mask = hash(challenge.subarray(0, 20), hash(key))
-  return key.map((byte, at) => byte ^ (mask[at] as number))
 }

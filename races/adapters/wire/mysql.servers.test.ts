@@ -88,6 +88,22 @@ describe.skipIf(mariadbSkipNote !== '')(`the MySQL protocol${mariadbSkipNote}`, 
     expect((await checkRaces(writeInOneOrder())).uncontrolled).toEqual([])
   })
 
+  it("gives the server's reason if MYSQL_PWD is wrong", async () => {
+    vi.stubEnv('MYSQL_PWD', 'wrong')
+    connect(guarded)
+    const { warnings } = await checkRaces({ setup: reset, calls: { a: () => increment(pool, 'query') } })
+    expect(warnings).toEqual([expect.stringMatching(/check MYSQL_PWD.*Access denied for user 'guarded'/)])
+  })
+
+  it.each(['', 'for update'])('ends a search that borrows connections at SERIALIZABLE, with reads such as select %s', async (lock) => {
+    connect({ ...guarded, connectionLimit: 2, initSql: 'set session transaction isolation level serializable' })
+    const call = (): Promise<void> =>
+      transact((connection) => increment(connection, 'query', lock)).catch((error) =>
+        error.code === 'ER_LOCK_DEADLOCK' ? call() : Promise.reject(error),
+      )
+    expect((await checkRaces({ ...twice(call), schedules: 30 })).uncontrolled).toEqual([expect.stringContaining('set MYSQL_PWD')])
+  })
+
   it.each([{}, guarded])('follows calls that open and close their own connections, as %o', async (user) => {
     connect()
     const call = async (): Promise<void> => {

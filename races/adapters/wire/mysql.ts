@@ -4,7 +4,7 @@ import { formatValue } from '../../../core/text/format-value.ts'
 import { plural } from '../../../core/text/quantities.ts'
 import type { AdapterEnvironment } from '../adapter.ts'
 import { parseSql } from '../sql/statement.ts'
-import { capabilities, MysqlChannel, MysqlError, type MysqlReply } from './mysql-channel.ts'
+import { MysqlChannel, MysqlError, type MysqlReply } from './mysql-channel.ts'
 import {
   commands,
   decodeBinaryRow,
@@ -34,6 +34,7 @@ export function adaptMysql({ cancellation }: AdapterEnvironment): WireProtocol {
   }
 }
 
+const capabilities = { compress: 0x20, protocol41: 0x200 } as const
 /** The payload length of a request for TLS, which is the part of a login before the user's name. */
 const loginOptionsLength = 32
 

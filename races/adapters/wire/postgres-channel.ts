@@ -1,6 +1,8 @@
 /** The adapter's own exchanges with a PostgreSQL server. */
-import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto'
+
 import type { DatabaseError } from 'pg-protocol'
+import type { SideConnection } from '../sql/database.ts'
+import { type Login, logInToPostgres } from './logins.ts'
 import {
   decodeMessage,
   decodeResults,
@@ -26,7 +28,7 @@ export class PostgresError extends Error {
   }
 }
 
-const authentication = { ok: 0, sasl: 10, saslFinal: 12 }
+const authentication = { ok: 0, saslFinal: 12 }
 
 const identityQuery = `select pg_backend_pid() as ${identityMarker}, session_user::text as user, current_database()::text as database,
   '.s.PGSQL.' || current_setting('port') as "socketName",
@@ -84,18 +86,8 @@ export class PostgresChannel extends SqlChannel {
     return messages
   }
 
-  async openSibling({ user, database = user }: SqlIdentity): Promise<SqlChannel> {
-    const serialize = loadSerializer()
-    const wire = await this.wire.negotiateSibling((plain) => plain.exchange(serialize.requestSsl(), () => 1))
-    const sibling = new PostgresChannel(wire)
-    const limits = { statement_timeout: '0', idle_in_transaction_session_timeout: '0' }
-    try {
-      await sibling.#logIn(serialize.startup({ ...this.startupParameters, ...limits, user, database }))
-    } catch (error) {
-      wire.close()
-      throw error
-    }
-    return sibling
+  logIn(login: Login): Promise<SideConnection> {
+    return logInToPostgres(login, this.startupParameters)
   }
 
   reset(): Promise<unknown> {
@@ -105,25 +97,6 @@ export class PostgresChannel extends SqlChannel {
   close(): void {
     this.wire.exchange(loadSerializer().end(), null).catch(() => {})
     this.wire.close()
-  }
-
-  /**
-   * Sends the startup message and authenticates. Of the methods with a password, only SCRAM is used, since the others would give it away to
-   * a server that was not verified.
-   */
-  async #logIn(startup: Buffer): Promise<void> {
-    const serialize = loadSerializer()
-    const ask = async (request: Buffer): Promise<Buffer | undefined> => {
-      const last = throwIfFailed(splitMessages(await this.wire.exchange(request, measureHandshake()))).at(-1)
-      return last?.type === 'R' ? last.bytes.subarray(5) : undefined
-    }
-    const offer = await ask(startup)
-    if (offer === undefined) return
-    const password = process.env.PGPASSWORD
-    if (password === undefined || offer.readUInt32BE() !== authentication.sasl) throw new Error('the server requires a password')
-    const first = `n=,r=${randomBytes(18).toString('base64')}`
-    const challenge = String((await ask(serialize.sendSASLInitialResponseMessage('SCRAM-SHA-256', `n,,${first}`)))?.subarray(4))
-    await ask(serialize.sendSCRAMClientFinalMessage(answerScram(password, first, challenge)))
   }
 
   #exchange(request: Buffer): Promise<object[][]> {
@@ -151,14 +124,4 @@ function measureReady(): Measure {
 export function measureHandshake(): Measure {
   const isChallenge = (code: number): boolean => code !== authentication.ok && code !== authentication.saslFinal
   return measureUntil((type, body) => type === 'Z' || type === 'E' || (type === 'R' && isChallenge(body.readUInt32BE())))
-}
-
-/** Returns the client's final message of RFC 5802. */
-function answerScram(password: string, first: string, challenge: string): string {
-  const { r, s = '', i } = Object.fromEntries(challenge.split(',').map((part) => [part.charAt(0), part.slice(2)]))
-  const sign = (key: Buffer, text: string): Buffer => createHmac('sha256', key).update(text).digest()
-  const key = sign(pbkdf2Sync(password.normalize('NFKC'), Buffer.from(s, 'base64'), Number(i), 32, 'sha256'), 'Client Key')
-  const final = `c=biws,r=${r}`
-  const signature = sign(createHash('sha256').update(key).digest(), `${first},${challenge},${final}`)
-  return `${final},p=${Buffer.from(key.map((byte, at) => byte ^ (signature[at] as number))).toString('base64')}`
 }

@@ -38,14 +38,14 @@ describe.skipIf(postgresSkipNote !== '')(`the PostgreSQL protocol${postgresSkipN
       'create table counters (id int primary key, n int); create table names (id serial primary key, name text)',
     )
     admin = new pg.Pool({ connectionString: server.url })
-    await admin.query("create role guarded superuser login password 'secret'")
+    await admin.query("create role guarded superuser login password 'secret'; create role plain superuser login password 'secret'")
     const folder: string = (await admin.query('show data_directory')).rows[0].data_directory
     const [rules, key, certificate] = ['pg_hba.conf', 'server.key', 'server.crt'].map((name) => join(folder, name)) as [
       string,
       string,
       string,
     ]
-    writeFileSync(rules, `host all guarded 127.0.0.1/32 scram-sha-256\n${readFileSync(rules)}`)
+    writeFileSync(rules, `host all guarded 127.0.0.1/32 scram-sha-256\nhost all plain 127.0.0.1/32 password\n${readFileSync(rules)}`)
     const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=localhost'.split(' ')
     execFileSync('openssl', [...request, '-keyout', key, '-out', certificate], { stdio: 'ignore' })
     chownSync(key, statSync(folder).uid, statSync(folder).gid)
@@ -107,6 +107,27 @@ describe.skipIf(postgresSkipNote !== '')(`the PostgreSQL protocol${postgresSkipN
         if ((await tx`select from counters where n = 1`).length === 0) await tx`insert into names (name) values ('first')`
       })
     expect(await checkRaces({ setup: reset, calls: { a: incrementLocked, b }, schedules: 10 })).toMatchObject({ uncontrolled })
+  })
+
+  it.each([
+    ['guarded', 'wrong', 'password authentication failed for user "guarded"'],
+    ['plain', 'secret', 'asks for the password without SCRAM'],
+  ])('says why it cannot log in as %s with PGPASSWORD %s', async (user, password, reason) => {
+    vi.stubEnv('PGPASSWORD', password)
+    connect({ ...guarded, user })
+    expect((await checkRaces({ setup: reset, calls: { a: incrementLocked } })).warnings).toEqual([expect.stringContaining(reason)])
+  })
+
+  it('logs in over TLS with the startup parameters of the application', async () => {
+    vi.stubEnv('PGPASSWORD', guarded.password)
+    connect({ ...guarded, max: 1, ssl: 'require', connection: { application_name: 'a shop\\' } })
+    const count = "select count(*)::int as n from pg_stat_activity join pg_stat_ssl using (pid) where ssl and application_name = 'a shop\\'"
+    let connections = 0
+    const check = async () => {
+      connections = (await admin.query(count)).rows[0].n
+    }
+    expect((await checkRaces({ setup: reset, calls: { a: incrementLocked }, check })).warnings).toEqual([])
+    expect(connections).toBe(2)
   })
 
   it('keeps a connection if it has no password and the application closes all of its own', async () => {

@@ -88,8 +88,6 @@ export interface Wire {
   expectTls(): void
   /** Opens a further connection to the same address, with TLS if this one has it, for `exchange` only. */
   openSibling(): Wire
-  /** Like `openSibling`, for a protocol that asks for TLS in plaintext. `requestTls` is called only if this connection has TLS. */
-  negotiateSibling(requestTls: (plain: Wire) => Promise<unknown>): Promise<Wire>
   /** Lets the client believe that the connection has ended, and keeps it for `exchange`, until `close` or the end of the search. */
   detach(): void
   close(): void

@@ -4,9 +4,11 @@
  */
 
 import { sortBy } from '../../../core/collections.ts'
+import { thrownText } from '../../../core/errors.ts'
 import { startRealTimer } from '../../../core/timers.ts'
 import { elapsedMs } from '../../../runtime/real-time.ts'
 import { cleanupTimeoutMs } from '../../scheduler/cancellation.ts'
+import { runOutside } from '../../scheduler/context.ts'
 import type { Run } from '../../scheduler/run.ts'
 import type { SideConnection, SqlClient } from '../sql/database.ts'
 import type { SqlScheduler } from '../sql/sql-scheduler.ts'
@@ -23,15 +25,19 @@ interface Lender extends SqlClient {
   readonly nextTakesSnapshot: boolean
 }
 
+interface FailedLogin {
+  /** What the user can do, and why the login has failed, as the end of a message. */
+  readonly advice: string
+  /** Whether the environment has a password, so that the user expects the login to work. */
+  readonly hasPassword: boolean
+}
+
 export class SideConnections {
   readonly #dialect: SqlDialectName
   readonly #scheduler: SqlScheduler
   readonly #connections: Set<Lender> = new Set()
-  /**
-   * Maps the key of each database to which no connection could be opened to the remedy that messages suggest. Each database is tried only
-   * once, since failed logins can lock an account.
-   */
-  readonly #refusing: Map<string, string> = new Map()
+  /** The failed logins, by database key. Each database is tried only once, since failed logins can lock an account. */
+  readonly #refusing: Map<string, FailedLogin> = new Map()
   /** The connections that are kept open for the search although the application believes them closed, keyed by database key. */
   readonly #kept: Map<string, Promise<SqlChannel>> = new Map()
   #run: Run | undefined
@@ -43,6 +49,8 @@ export class SideConnections {
 
   beginRun(run: Run): void {
     this.#run = run
+    for (const [key, { advice, hasPassword }] of this.#refusing)
+      if (hasPassword) run.addAssumption(`The search has borrowed the connections to ${key}; ${advice}.`)
     for (const connection of this.#connections) if (connection.isClosed()) this.#connections.delete(connection)
   }
 
@@ -51,10 +59,20 @@ export class SideConnections {
   }
 
   async open({ channel, identity, databaseKey }: Lender): Promise<SideConnection> {
-    const own = identity && !this.#refusing.has(databaseKey) ? await channel.openSibling(identity).catch(() => undefined) : undefined
-    if (own !== undefined) return { query: (text) => own.query(text), isBorrowed: false, close: async () => own.close() }
-    const variable = this.#dialect === 'postgres' ? 'PGPASSWORD' : 'MYSQL_PWD'
-    this.#refusing.set(databaseKey, channel.wire.address === undefined ? 'connect over TCP' : `set ${variable}`)
+    if (!this.#refusing.has(databaseKey)) {
+      const variable = this.#dialect === 'postgres' ? 'PGPASSWORD' : 'MYSQL_PWD'
+      const password = process.env[variable] || undefined
+      const { address, isEncrypted } = channel.wire
+      try {
+        if (address === undefined) throw new Error('the path of the Unix socket is unknown')
+        if (identity === undefined) throw new Error('the user of the connection is unknown')
+        return await runOutside(() => channel.logIn({ address, isEncrypted, user: identity.user, database: identity.database, password }))
+      } catch (error) {
+        const remedy = address === undefined ? 'connect over TCP' : `${password === undefined ? 'set' : 'check'} ${variable}`
+        const advice = `${remedy} to give it a connection of its own, whose login failed: ${thrownText(error).split('\n')[0]}`
+        this.#refusing.set(databaseKey, { advice, hasPassword: password !== undefined })
+      }
+    }
     const close = async (): Promise<void> => {
       const kept = this.#kept.get(databaseKey)
       this.#kept.delete(databaseKey)
@@ -86,18 +104,20 @@ export class SideConnections {
       const idle = [...this.#connections].filter((one) => one.databaseKey === databaseKey && !one.isClosed() && one.channel.isIdle)
       const free = idle.find((one) => !one.isInTransaction())
       if (free !== undefined) return free.query(text)
-      for (const lender of sortBy(idle, (one) => this.#canDisturb(one, readsTables))) {
+      // The connection of the current step does not wait for the locks that its own call has taken.
+      for (const lender of sortBy(idle, [(one) => this.#canDisturb(one, readsTables), (one) => !this.#isInStep(one)])) {
         const rows = lender.channel.queryInTransaction(text)
         if (rows === undefined) continue
-        if (this.#canDisturb(lender, readsTables))
-          this.#run?.addUncontrolled(
-            `the snapshot and locks of a transaction in which the search had to run a query (${this.#refusing.get(databaseKey)} to give it a connection of its own)`,
-          )
-        return rows
+        this.#scheduler.noteBorrowed(lender)
+        if (!this.#canDisturb(lender, readsTables)) return rows
+        const advice = this.#refusing.get(databaseKey)?.advice
+        this.#run?.addUncontrolled(`the snapshot and locks of a transaction in which the search had to run a query (${advice})`)
+        // Such a query can also wait in vain for the locks of another call.
+        return rows.catch((error: Error) => Promise.reject(Object.assign(error, { message: `${error.message}; ${advice}` })))
       }
       await new Promise<void>((resolve) => startRealTimer(1, resolve))
     }
-    throw new Error(`no connection to ${databaseKey} is idle; ${this.#refusing.get(databaseKey)} to let it open one`)
+    throw new Error(`no connection to ${databaseKey} is idle; ${this.#refusing.get(databaseKey)?.advice}`)
   }
 
   /** Whether a query of ours can change what the open transaction of a connection sees, or which others it conflicts with. */
@@ -107,7 +127,10 @@ export class SideConnections {
     if (readsTables && isSerializable) return true
     // MySQL takes a snapshot only to read a table.
     if (!(isRepeatable || isSerializable) || (this.#dialect === 'mysql' && !readsTables)) return false
-    const isInStep = [...(this.#run?.io.inFlight ?? [])].some(({ connection }) => connection === lender)
-    return !lender.hasSnapshot && !(isInStep && lender.nextTakesSnapshot)
+    return !lender.hasSnapshot && !(this.#isInStep(lender) && lender.nextTakesSnapshot)
+  }
+
+  #isInStep(lender: Lender): boolean {
+    return [...(this.#run?.io.inFlight ?? [])].some(({ connection }) => connection === lender)
   }
 }

@@ -1,4 +1,6 @@
 /** The server's side of an SQL connection, on which the adapter can run queries of its own. */
+import type { SideConnection } from '../sql/database.ts'
+import type { Login } from './logins.ts'
 import type { Measure, Wire } from './protocol.ts'
 
 /** The identity of a connection, as its handshake or its server reports it. */
@@ -30,8 +32,8 @@ export abstract class SqlChannel {
   abstract query(text: string): Promise<object[][]>
   /** Like `query`, but leaves an open transaction as it was. Returns `undefined` if that is impossible. */
   abstract queryInTransaction(text: string): Promise<object[][]> | undefined
-  /** Opens a further connection of this user. Rejects if the server wants a secret that the environment does not have. */
-  abstract openSibling(identity: SqlIdentity): Promise<SqlChannel>
+  /** Opens a further connection like this one. It rejects with the reason if the login fails. */
+  abstract logIn(login: Login): Promise<SideConnection>
   /** Releases the session's locks and settings, as a disconnection would. */
   abstract reset(): Promise<unknown>
   /** Ends the session, without waiting. */
