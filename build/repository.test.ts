@@ -66,6 +66,7 @@ const checkerLayers = [
   'strategies',
   'ordinary',
   'audit',
+  'outer',
   'walks',
 ]
 

@@ -16,7 +16,7 @@ import { mergeCaveats } from '../core/caveats.ts'
 import { isUserError, messageWithoutFix, UserError } from '../core/errors.ts'
 import { iterateHaltable } from '../core/halt.ts'
 import { audit } from './audit/audit.ts'
-import { listPassedMessages } from './language/calls/mistakes.ts'
+import { reviewReturnedStrings } from './language/calls/mistakes.ts'
 import { setRealObjects } from './language/calls/real-objects.ts'
 import type { Model } from './language/model.ts'
 import { type Program, program } from './language/program.ts'
@@ -119,7 +119,7 @@ function* searchAndAudit(instance: Program, plan: SearchPlan, options: CheckOpti
   try {
     if (saved !== undefined) restoreRegistry(instance, saved)
     const result = yield* runSearch(instance, plan, search, options, createCompanion(plan, search, options))
-    const passed = claimsAbsence(result) ? listPassedMessages(search.space.machine.values.terms.primitives) : []
+    const passed = claimsAbsence(result) ? reviewReturnedStrings(search.space.machine.values.terms.primitives, isExhaustive(result)) : []
     // Only effects check this, and a property may have run last.
     instance.registry.requireUnchangedConstants()
     const audited = audit(search, result)
@@ -133,6 +133,10 @@ function* searchAndAudit(instance: Program, plan: SearchPlan, options: CheckOpti
     yield* iterateHaltable(search.limits, attachErrorTrace(error, search, { strategy: plan.strategy, seed: plan.walks?.seed ?? null }))
     throw error
   }
+}
+
+function isExhaustive({ limit, seed, violations, witness }: CheckResult): boolean {
+  return limit === null && seed === null && violations.length === 0 && witness === null
 }
 
 function createCompanion(plan: SearchPlan, search: Search, options: CheckOptions): Companion | null {

@@ -13,7 +13,7 @@ import { countDistinctValues } from './search/distinct-values.ts'
 import type { SearchFinding } from './search/findings.ts'
 import type { Limit, PropertyResult, Verdict, Violation } from './search/result.ts'
 import type { Exploration, Search } from './search/search.ts'
-import { firstBoundaryExit, type SearchProvenance, stepOf, traceOf } from './search/traces.ts'
+import { firstBoundaryExit, markExit, type SearchProvenance, stepOf, traceOf } from './search/traces.ts'
 import { growingSlots } from './strategies/growth.ts'
 import { isTriggerName } from './triggers.ts'
 
@@ -29,18 +29,19 @@ export function buildResult(
   const { space, checker, findings, limits } = search
   const { machine } = space
   const seconds = limits.seconds()
-  const trace = memoize((found: SearchFinding): Trace => traceOf(found, search, exploration.parents, provenance))
+  const trace = memoize((found: SearchFinding): Trace => markExit(traceOf(found, search, exploration.parents, provenance), search))
   const limit = exploration.limit ?? liveness?.limit ?? null
   const decided = [...(liveness?.decided.values() ?? [])].flatMap((lasso) =>
     lasso === null ? [] : ((liveness?.isMerged ? confirmLasso : lassoTrace)(lasso, search, provenance) ?? []),
   )
-  const lassos = [...exploration.lassos, ...decided]
+  const lassos = [...exploration.lassos, ...decided].map((lasso) => markExit(lasso, search))
   const violations: Violation[] = [
     ...findings.violations.map((found) => ({ property: found.property, message: found.message, part: found.part, trace: trace(found) })),
     ...lassos.map((lasso) => ({ property: lasso.property, message: lasso.message, part: null, trace: lasso })),
   ].map((violation) => ({ ...violation, depth: levelOf(violation.trace) }))
   // Random walks never prove that they covered every state.
-  const complete = exploration.limit === null && !findings.enough && provenance.seed === null && exploration.lassos.length === 0
+  const isStopped = exploration.limit !== null || findings.enough || exploration.lassos.length > 0 || exploration.proof?.isFinal === true
+  const complete = !isStopped && provenance.seed === null
   const properties = {
     ...safetyResults(search, exploration, complete, trace),
     ...livenessResults({ search, strategy: provenance.strategy, liveness, lassos, limit }),

@@ -83,7 +83,7 @@ describe('on random models', () => {
       const plain = simulation(p)
       const expected = [...reference.states.values()].flatMap((state) => [
         ...plain.checkState(state).filter(({ kind }) => kind !== 'sometimes'),
-        ...plain.transitions(state).flatMap(({ after }) => (plain.inside(after) ? plain.checkStep(state, after) : [])),
+        ...plain.transitions(state).flatMap(({ after }) => plain.checkStep(state, after)),
       ])
       const summarize = (all: readonly Pick<Finding, 'property' | 'part' | 'message'>[]) =>
         all.map(({ property, part, message }) => `${property} ${part} ${message}`).sort()

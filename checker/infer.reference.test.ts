@@ -17,6 +17,7 @@ import { DeadMessages } from './reduction/inference/dead-messages.ts'
 import { Handlers } from './reduction/inference/handlers.ts'
 import { Inference } from './reduction/inference/inference.ts'
 import { Scope } from './reduction/inference/scope.ts'
+import { SymmetryError } from './reduction/symmetry/symmetry-error.ts'
 import { prepareSearch } from './run-search.ts'
 import { type CheckResult, isInferred } from './search/result.ts'
 import { withSettings } from './settings.ts'
@@ -39,7 +40,7 @@ interface Subject {
   readonly reference: ReferenceResult
 }
 
-function* listSubjects(create: typeof createNetworkModel, from: number): Generator<Subject, never> {
+function* listSubjects(create: (seed: number) => Pick<Subject, 'model' | 'source'>, from: number): Generator<Subject, never> {
   for (let number = from; ; number++) {
     const { model, source } = create(number)
     const instance = program(model)
@@ -93,10 +94,8 @@ function expectSameValues(subject: Subject): CheckResult {
   const listNeverEnabled = (actions: CheckResult['actions']): string[] =>
     Object.keys(actions).filter((name) => actions[name]?.enabled === 0 && !['first', 'second', 'ack', 'drop', 'duplicate'].includes(name))
   expect(listNeverEnabled(result.actions), source).toEqual(listNeverEnabled(reference.actions))
-  for (const options of [inferring, withSettings({ tier: 'cached', ...eagerCaches }, inferring)])
+  for (const options of [inferring, withSettings({ tier: 'cached', ...eagerCaches }, inferring), { ...inferring, memoize: false }])
     expect(expectSameStates(subject, options, omitInboxes), source).toBe(result.distinct)
-  // Without the cache, a search can store slightly more or fewer states, but must reach the same values.
-  expectSameStates(subject, { ...inferring, memoize: false }, omitInboxes)
   return result
 }
 
@@ -125,6 +124,37 @@ it('inference with symmetry reaches the verdicts of the reference explorer, and 
     if (!isInferred(result)) continue
     expectSameStates(subject, options, omitOrder)
     if (++compared >= effort(15)) break
+  }
+})
+
+it('inference stores the same states without the cache, although a boundary prunes some', () => {
+  const { model } = createTermProtocol(202_701_906)
+  const options = { ...inferring, properties: ['reached'] }
+  expect(check(model, { ...options, memoize: false }).distinct).toBe(check(model, options).distinct)
+})
+
+it.each(['handler', 'step property'] as const)('inference refuses a symmetry that a %s breaks, or else loses nothing', (part) => {
+  let [compared, refused] = [0, 0]
+  for (const subject of listSubjects((number) => createTermProtocol(number, `lopsided ${part}`), 100_000 * seed + 60_000)) {
+    const options = { ...inferring, symmetry: true }
+    try {
+      const result = check(subject.model, options)
+      expectSameVerdicts(subject, result)
+      if (isInferred(result)) expectSameStates(subject, options, omitOrder)
+    } catch (error) {
+      if (!(error instanceof SymmetryError)) throw error
+      refused++
+    }
+    if (++compared >= effort(16) && refused > 0) break
+  }
+})
+
+it('inference reaches the verdicts of the reference explorer if a step property compares two networks', () => {
+  let [compared, violated] = [0, 0]
+  for (const subject of listSubjects((number) => createTermProtocol(number, 'compared networks'), 100_000 * seed + 70_000)) {
+    expectSameVerdicts(subject, check(subject.model, inferring))
+    if ('useful' in subject.reference.found) violated++
+    if (++compared >= effort(12) && violated > 0) break
   }
 })
 

@@ -110,7 +110,7 @@ export class ProofCompanion implements Companion {
       const own = this.#position
       if (this.#proof && isAhead && own !== undefined)
         outcome = yield* this.#takeWalks({ ...own, otherWork: work + this.#work - estimateWork(own) }, position)
-      if (outcome.limit !== null || outcome.lassos.length > 0 || this.#search.findings.enough) return outcome
+      if (outcome.isDecided || outcome.limit !== null || outcome.lassos.length > 0 || this.#search.findings.enough) return outcome
     }
     if (this.#proof && isAhead && !position.isLast) return goOn
     return yield* this.#takeWalks({ ...position, otherWork: this.#work }, position)
@@ -183,7 +183,7 @@ export class ProofCompanion implements Companion {
     const { limit, verdict } = result
     if (limit === 'time' || limit === 'interrupted') return { limit, lassos: [] }
     this.#isFinal = verdict === 'violated' || (limit === null && !hasOpenProperty(this.#search.space.machine.given))
-    return this.#isFinal ? { limit: 'walks', lassos: [] } : goOn
+    return this.#isFinal ? { ...goOn, isDecided: true } : goOn
   }
 
   /** Gives the walks a turn that is paced by one of the searches. The progress that they report is that of the first. */

@@ -66,7 +66,7 @@ const election = createElection()
 const [allStates, reducedStates] = [27, 20]
 /** Violated only after every vote has been delivered or ignored, and the network is not read before all are cast. */
 const readsLate: Variation['invariant'] = (net, cast) => cast < 3 || net.size > 0
-const readReason = 'the model reads net.size or net.pending, so it matters when a message is removed'
+const readReason = 'the model reads net.size or net.pending, or compares net across a step, so it matters when a message is removed'
 const saving = (options: CheckOptions): CheckOptions => withSettings({ checkpointIntervalMs: 0 }, options)
 
 describe('reduce', () => {

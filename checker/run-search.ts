@@ -68,12 +68,12 @@ export function* runSearch(
   const networks = new NetworkWatch(search, plan.reduce, search.journal?.saved?.checkpoint)
   const run = networks.watch(limit === null ? search : withoutJournal, (watched) => runStrategy(plan, watched, options, companion))
   const explored = yield* iterateHaltable(search.journal === undefined ? limits : delayHalts(limits), run)
-  const isExhausted = seed === null && !search.findings.enough && explored.lassos.length === 0
+  const isExhausted = seed === null && !search.findings.enough && explored.lassos.length === 0 && !explored.proof?.isFinal
   const stopped = {
     ...explored,
     limit: explored.limit ?? limit ?? (isExhausted ? yield* iterateHaltable(limits, verifyObsoleteInSpace(search, explored)) : null),
   }
-  const isCutShort = stopped.limit !== null && seed === null && !search.findings.enough && !stopped.proof?.isFinal
+  const isCutShort = stopped.limit !== null && seed === null && !search.findings.enough
   const exploration = isCutShort ? yield* addLassos(search, strategy, stopped) : stopped
   requireInitial(instance, (exploration.visited ?? search.space.table.size) > 0 || exploration.limit !== null, 'boundary')
   const complete = isExhausted && exploration.limit === null

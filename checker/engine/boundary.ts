@@ -8,12 +8,13 @@ import { StatePropertyChecker } from './state-properties.ts'
  * there.
  */
 export class Boundary {
+  /** Checks the invariants that apply outside the boundary, if there are any. */
+  readonly outsideChecker: StatePropertyChecker | null
   readonly #inside: MemoizedFunction<boolean>
-  readonly #outsideChecker: StatePropertyChecker | null
 
   private constructor(inside: MemoizedFunction<boolean>, outsideChecker: StatePropertyChecker | null) {
     this.#inside = inside
-    this.#outsideChecker = outsideChecker
+    this.outsideChecker = outsideChecker
   }
 
   /** Returns the model's boundary, or `null` if it has none. */
@@ -30,28 +31,20 @@ export class Boundary {
   }
 
   get bytes(): number {
-    return this.#outsideChecker?.bytes ?? 0
+    return this.outsideChecker?.bytes ?? 0
   }
 
   dropCaches(): void {
-    this.#outsideChecker?.dropCaches()
+    this.outsideChecker?.dropCaches()
   }
 
-  isInside(state: Int32Array): boolean {
-    return this.#inside.ask(state)
+  /** @param reads receives the projections that the result depends on */
+  isInside(state: Int32Array, reads?: number[]): boolean {
+    return reads === undefined ? this.#inside.ask(state) : this.#inside.call(state, reads)
   }
 
   /** Returns whether the search should store a state. */
   admits(state: Int32Array): boolean {
-    return this.#inside.ask(state) || (this.#outsideChecker !== null && this.#outsideChecker.check(state).length > 0)
-  }
-
-  /** Like `admits`, but also appends the projections that the result depends on to `reads`. */
-  admitsWithReads(state: Int32Array, reads: number[]): boolean {
-    if (this.#inside.call(state, reads)) return true
-    if (this.#outsideChecker === null) return false
-    const verdict = this.#outsideChecker.verdict(state)
-    reads.push(...(verdict.reads ?? state.keys()))
-    return verdict.findings.length > 0
+    return this.#inside.ask(state) || (this.outsideChecker !== null && this.outsideChecker.check(state).length > 0)
   }
 }

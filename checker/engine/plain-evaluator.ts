@@ -250,10 +250,10 @@ export class PlainEvaluator {
     const copy = this.#copy
     const s = this.#createState(true)
     const result = this.#runEffect(functions, s, argument)
-    const { keeps, registry } = this.#runtime.program
+    const { boundary, registry } = this.#runtime.program
     registry.requireUnchangedConstants()
     const { isEmpty } = this.#choices
-    const isOutside = !isEmpty && this.#prunes && !keeps?.inside(s)
+    const isOutside = !isEmpty && this.#prunes && !boundary?.(s)
     if (isEmpty || isOutside) return isOutside ? leavesBoundary : null
 
     const changes = this.#slots === null ? [] : listChanges(this.#slots.finish(), this.#state, this.#runtime.values)
@@ -330,7 +330,7 @@ export class PlainEvaluator {
   #isOutside(changes: SlotChanges): boolean {
     const after = this.#selected.slice()
     for (const [slot, value] of changes) after[slot] = value
-    return !this.read(after, (s) => this.#runtime.program.keeps?.inside(s))
+    return !this.read(after, (s) => this.#runtime.program.boundary?.(s))
   }
 }
 

@@ -68,7 +68,7 @@ export class Space {
   readonly #scratch: Int32Array
   /** The test for whether a state is inside the model's boundary, or `null` if the model has none. */
   readonly boundary: Boundary | null
-  /** Whether the boundary alone decides on the result of an effect: no property applies outside it, and no message is discarded first. */
+  /** Whether the boundary alone decides on the result of an effect: no step property applies to exits, and no message is discarded first. */
   readonly #mayPrune: boolean
   readonly #enabledMask: Int32Array
   #current = outside
@@ -84,7 +84,6 @@ export class Space {
     this.#mayPrune =
       this.boundary !== null &&
       machine.obsolete === null &&
-      machine.program.keeps?.unless.size === 0 &&
       ![...machine.program.properties.values()].some((property) => property.kind === 'step' && property.isOfExits)
     this.table = new TreeCompressedSet(new StateLayout({ familyOf: machine.values.familyOf, sizes: () => machine.values.sizes() }), reserve)
     this.#words = new Int32Array(this.table.layout.words)
@@ -211,7 +210,7 @@ export class Space {
     const { disabled, lists } = successors
     disabled.selectState(values)
     if (machine.plainEvaluator !== null)
-      machine.plainEvaluator.mayPrune = this.#mayPrune && this.prunedStates === null && this.successorStates === null
+      machine.plainEvaluator.mayPrune = this.#mayPrune && !this.isFiltering && this.prunedStates === null && this.successorStates === null
     for (let number = disabled.nextCandidate(0); number < parts.length; number = disabled.nextCandidate(number + 1)) {
       const part = parts[number] as TransitionGroup
       if (part.tier.isDirect && (part.source === null || machine.plainEvaluator !== null)) {

@@ -166,7 +166,10 @@ describe('a simulation', () => {
       { property: 'grows', kind: 'step', part: null, message: 'rec: does not hold: the list grows slowly' },
     ])
     expect(interpreter.checkStep(state(0, [1], [0, 0]), state(0, [1], [1, 0]))).toEqual([])
-    expect([interpreter.inside(state(2, [], [0, 0])), interpreter.inside(state(3, [], [0, 0]))]).toEqual([true, false])
+    const { inside } = simulation(program(interpreter.program.model, { properties: ['both'] }))
+    expect([inside(state(2, [], [0, 0])), inside(state(3, [], [0, 0]))]).toEqual([true, false])
+    // This state is outside too, but it violates a selected invariant.
+    expect(interpreter.inside(state(3, [], [0, 0]))).toBe(true)
   })
 
   it('reports a deadlock unless done is true', () => {

@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { cell, check, defineModel, ids, type Model, monitor, program, simulation } from '../index.ts'
+import type { MonitorView } from './monitors.ts'
+import type { Property, PropertyBuilder } from './properties.ts'
 
 /** A monitor that sums amounts, saturating just above a limit, and reports whether the limit was exceeded. */
 const meter = (limit: number) => ({
@@ -36,6 +38,42 @@ function metered(limit: number): Model {
     }),
   })
 }
+
+describe('a failed query', () => {
+  const definition = {
+    ...meter(1),
+    queries: { ...meter(1).queries, phase: ({ total }: { total: number }) => (total > 0 ? 'in use' : 'new') },
+  }
+  type View = { readonly meter: MonitorView<typeof definition.queries> }
+  const define = (properties: (on: PropertyBuilder<{ meter: ReturnType<typeof createSlot> }>) => Property): Model =>
+    defineModel({
+      name: 'm',
+      about: '',
+      state: () => ({ meter: createSlot() }),
+      actions: (on) => ({ add: on.action({ then: (s) => s.meter.add(1) }) }),
+      properties: (on) => ({ p: properties(on) }),
+    })
+  const createSlot = () => monitor(definition)
+
+  it.each<[string, (s: View) => boolean | string, string]>([
+    ['&&', (s) => s.meter.isWithin && s.meter.total >= 0, 'more than 1'],
+    ['a conditional', (s) => (s.meter.isWithin ? s.meter.total >= 0 : false), 'more than 1'],
+    ['every', (s) => [s.meter].every(({ isWithin }) => isWithin), 'more than 1'],
+    ['a message of its own', (s) => s.meter.isWithin || `full: ${s.meter.explain('isWithin')}`, 'full: more than 1'],
+  ])('is false, and its message reaches the report, in a property with %s', (_, test, message) => {
+    for (const model of [define((on) => on.always(test)), define((on) => on.step('', (_, after) => test(after)))])
+      for (const strategy of ['bfs', 'swarm'] as const)
+        expect(check(model, { strategy })).toMatchObject({ violations: [{ message, depth: 3 }], warnings: [] })
+  })
+
+  it('is no witness', () => {
+    expect(check(define((on) => on.sometimes((s) => s.meter.isWithin && s.meter.total === 2))).verdict).toBe('violated')
+  })
+
+  it('differs from a query that answers with text from the start', () => {
+    expect(check(define((on) => on.always((s) => ['new', 'in use'].includes(s.meter.phase)))).verdict).toBe('holds')
+  })
+})
 
 describe('a monitor', () => {
   it('records events and answers queries about them', () => {

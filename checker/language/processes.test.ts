@@ -208,6 +208,26 @@ describe('processes', () => {
     expect(() => check(define({ first: 1 }))).toThrow('p[0].at is "taek", which is no label')
   })
 
+  it.each<[string, (s: never, me: never, id: never) => void, boolean]>([
+    ['a rest parameter', (...given) => void given, true],
+    ['a rest parameter after the state', (_s, ...given) => void given, true],
+    ['a default for the ID', (_s, _me, id = 0 as never) => void id, true],
+    ['a default before the ID', (_s, _me = {} as never, id = 0 as never) => void id, true],
+    ['`arguments`', new Function('void arguments') as never, true],
+    ['no parameter', () => {}, false],
+    ['a destructured state', ({ p, q, ...others }: Record<string, unknown>, _me) => void [p, q, others], false],
+  ])('know whether a step with %s may use its ID', (_, take, isRejected) => {
+    const model = defineModel({
+      name: 'twins',
+      about: '',
+      state: () => ({ p: processes(1), q: processes(1) }),
+      actions: (on) => ({ ...on.steps('p', { take: take as () => void }), ...on.steps('q', { take: take as () => void }) }),
+      properties: () => ({}),
+    })
+    if (isRejected) expect(() => check(model)).toThrow('use the same IDs')
+    else expect(check(model).verdict).toBe('holds')
+  })
+
   it('warn of a comparison with a misspelt label', () => {
     const model = defineModel({
       name: 'typo',

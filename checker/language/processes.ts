@@ -20,6 +20,7 @@ import {
   type UntypedStep,
 } from './actions.ts'
 import { fail } from './calls/call.ts'
+import { mayReadArgument } from './calls/parameters.ts'
 import { choose, isChoosing } from './choices.ts'
 import type { Roles } from './roles.ts'
 import { anyOf, type CellSlot, cell, type FamilyDraft, type FamilySlot, type FamilyView, type Id, ids, isAnyOf, isSlot } from './slots.ts'
@@ -120,7 +121,7 @@ class Processes implements ProcessActions {
   members: readonly CellSlot<Process>[]
   /** The labels in order. Empty until `steps` is called. */
   labels: readonly string[] = []
-  /** Whether a step receives messages, or has a parameter for the ID. */
+  /** Whether a step receives messages, or may read its ID. */
   usesIds = false
   readonly options: ProcessOptions
   readonly first: number
@@ -193,7 +194,7 @@ class Processes implements ProcessActions {
     requireFunction(step.narrate, `\`narrate\` of ${where}`)
     const { fair = this.options.fair, receive, narrate } = step
     if (fair !== false && (fair !== 'each' || receive === undefined)) requireProcessFairness(where, fair)
-    this.usesIds ||= receive !== undefined || step.then.length > 2
+    this.usesIds ||= receive !== undefined || mayReadArgument(step.then, 2)
     const next = this.labels[this.labels.indexOf(label) + 1] ?? 'done'
     const isDue = (s: StateObject, id: Id): boolean => {
       const at = this.#locals[id - this.first] && this.#find(s, name, id).at

@@ -81,7 +81,10 @@ export class NetworkWatch {
   #requireSound(): void {
     const name = this.#plan === 'applied' ? this.#findReadNetwork() : undefined
     if (name !== undefined)
-      throw new NetworkReadError('bad-option', `the model reads ${name}.size or ${name}.pending, so it matters when a message is removed`)
+      throw new NetworkReadError(
+        'bad-option',
+        `the model reads ${name}.size or ${name}.pending, or compares ${name} across a step, so it matters when a message is removed`,
+      )
   }
 
   /** Returns the name of an unordered network whose messages the model has read. */

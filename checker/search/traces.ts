@@ -4,6 +4,7 @@
 import { invariant } from '../../core/invariant.ts'
 import type { Json } from '../../core/json.ts'
 import { outside } from '../engine/space.ts'
+import { replayStates, simulation } from '../interpreter/simulation.ts'
 import { seedSlot } from '../language/search-hooks.ts'
 import type { Strategy, Trace, TraceStep } from '../language/trace.ts'
 import { traceHeaderOf } from '../language/trace-model.ts'
@@ -38,6 +39,20 @@ export function traceOf(found: SearchFinding, search: Search, parents: StateIntA
     message: found.part === null ? found.message : `${found.part}: ${found.message}`,
     ...(walk ? pathOfWalk(search, walk) : describePath(search, pathTo(found.place, search, parents))),
   }
+}
+
+/**
+ * Makes a trace ignore the boundary if it has a state outside. The search stores such a state because it violates an invariant, which a
+ * replay for another property does not evaluate.
+ */
+export function markExit(trace: Trace, { space: { machine }, findings }: Search): Trace {
+  const { keeps, tlc } = machine.given
+  const hasOther = [...findings.first.values()].some(({ property, kind }) => kind === 'always' && property !== trace.property)
+  if (keeps === null || tlc !== null || !hasOther) return trace
+  const interpreter = simulation(machine.given)
+  const { initial, transitions } = replayStates(interpreter, trace)
+  const states = [initial, ...transitions.map(({ after }) => after)]
+  return states.every((state) => interpreter.observe(state, 'boundary', keeps.inside).result) ? trace : { ...trace, boundary: false }
 }
 
 export function pathOfWalk(search: Search, { initial, seed, steps }: RecordedWalk): Pick<Trace, 'initial' | 'steps'> {

@@ -52,6 +52,7 @@ class Pong {
 describe('a complete search warns of a kind of message that no handler accepts', () => {
   it.each<[string, Model]>([
     ['"rollback"', createModel(phases, acceptsTwo)],
+    ['"rollback"', createModel<string>(phases, (...given) => acceptsTwo(...given))],
     ['with kind "no"', createModel([{ kind: 'yes' }, { kind: 'no', why: 'late' }], (_s, _to, m) => m.kind === 'yes')],
     ['with type 1', createModel([{ type: 0 }, { type: 1 }], (_s, _to, m) => m.type === 0)],
     [

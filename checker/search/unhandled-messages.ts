@@ -9,6 +9,7 @@ import { uniqBy } from '../../core/collections.ts'
 import { canonicalKey, type Json } from '../../core/json.ts'
 import type { Space } from '../engine/space.ts'
 import { generatedInfoOf } from '../language/actions.ts'
+import { mayReadArgument } from '../language/calls/parameters.ts'
 import type { Envelope } from '../language/network/network.ts'
 import type { ProgramNetwork } from '../language/network/program-networks.ts'
 import type { Program } from '../language/program.ts'
@@ -105,9 +106,9 @@ function mayRefuseKinds(guards: readonly Guard[]): boolean {
   return guards.length === 0 || (!guards.includes(null) && guards.some(usesMessage))
 }
 
-/** Whether a guard has a third parameter that is destructured, or whose name occurs again in its source text. */
+/** Whether a guard may read its third argument. It does not if the name of that parameter occurs only once in its source text. */
 function usesMessage(guard: Guard): boolean {
-  if (guard === null || guard.length < 3) return false
+  if (guard === null || !mayReadArgument(guard, 2)) return false
   const source = String(guard)
   const name = /^[^(]*\((?:\s*(?:[\w$]+|\{[^}]*\})\s*,){2}\s*([\w$]+)/.exec(source)?.[1]
   return name === undefined || source.split(/[^\w$]+/).filter((word) => word === name).length > 1

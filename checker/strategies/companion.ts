@@ -30,6 +30,8 @@ export interface SearchPosition {
 export interface TurnOutcome {
   readonly limit: Limit | null
   readonly lassos: readonly Trace[]
+  /** Whether the companion has decided the whole check, so that the first search must stop. */
+  readonly isDecided?: true
 }
 
 /** A second search that alternates with a breadth-first one. It adds its violations to the findings of the first. */

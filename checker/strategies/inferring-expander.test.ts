@@ -17,6 +17,7 @@ function createExpander(size: number, { covered = [] as number[], isSuspect = (_
   }
   const inference = {
     hasRefutedGuess: false,
+    isStutteringSymmetric: () => true,
     cover: { isCovered: (id: number) => covered.includes(id) },
     learnScopes: (initial: (choice: number) => Int32Array) => log.push(`from ${range(3).map(initial)}:`),
     takeSuspects: () => {

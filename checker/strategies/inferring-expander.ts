@@ -70,8 +70,8 @@ export class InferringExpander implements Expander {
     const { actionProperties } = machine.successors.entries
     if (!actionProperties.hasProperties) return
     const failures = runUnlessFailing(() => actionProperties.check(values, [], null))
-    if (failures?.length === 0) return
-    const subject = failures === undefined ? 'a step property' : `the property ${failures[0]?.property}`
+    if (failures?.length === 0 && this.#inference.isStutteringSymmetric(values)) return
+    const subject = failures?.[0] === undefined ? 'a step property' : `the property ${failures[0].property}`
     throw new InferenceError('bad-option', `${subject} would fail on the delivery of a message that is ignored`)
   }
 }

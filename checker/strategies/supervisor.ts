@@ -21,6 +21,8 @@ export class Supervisor {
   readonly #growth: GrowthWatch
   readonly #lassoWatch: LassoWatch
   #isReportDue = false
+  /** Whether the companion has decided the check. */
+  #isDecided = false
   /** A search with missing initial states must not be resumed, so it saves no checkpoints. */
   #hasAllInitialStates = false
 
@@ -74,7 +76,7 @@ export class Supervisor {
     if (space.table.size > limits.maxStates) this.limit = 'states'
     if (this.#isReportDue) yield* this.#reportProgress()
     if (this.#companion !== null) yield* this.#offerTurn(this.#companion)
-    return this.limit !== null || this.lassos.length > 0 || findings.enough
+    return this.#isDecided || this.limit !== null || this.lassos.length > 0 || findings.enough
   }
 
   /** Saves a checkpoint, unless the search has no journal or cannot be continued. */
@@ -107,9 +109,10 @@ export class Supervisor {
     const { space, findings } = this.#search
     const isDue = this.limit === null ? space.table.size >= companion.dueAt : this.limit === 'states' || this.limit === 'depth'
     if (!isDue) return
-    const { lassos, limit } = yield* companion.takeTurn(this.#locate())
+    const { lassos, limit, isDecided = false } = yield* companion.takeTurn(this.#locate())
     this.lassos = lassos
-    this.limit = findings.enough || lassos.length > 0 ? null : (limit ?? this.limit)
+    this.#isDecided = isDecided
+    this.limit = isDecided || findings.enough || lassos.length > 0 ? null : (limit ?? this.limit)
   }
 
   #locate(): SearchPosition {

@@ -1,7 +1,8 @@
 /**
  * Generates small protocols whose messages expire: a handler ignores those of earlier terms, until a restart or another node revives them.
- * They treat all nodes alike, and declare that symmetry.
+ * They declare a symmetry, and treat all nodes alike unless a trap breaks it.
  */
+import { isDeepStrictEqual } from 'node:util'
 import { compileFunction } from 'node:vm'
 import { seeded } from '../../core/random.ts'
 import * as counterpoint from '../index.ts'
@@ -79,11 +80,35 @@ const stepProperties = [
   "acts: on.step('', (a, b) => a.flag === 0 || a.fuel !== b.fuel || a.node.some((node, i) => node.mark !== b.node[i].mark)),",
 ]
 
+/** Something that only the delivery of an ignored message reveals, so that inference could hide it. */
+export type Trap = 'lopsided handler' | 'lopsided step property' | 'compared networks'
+
+/** Returns the source of an action and a property that set a trap. Each may be empty. */
+function setTrap(trap: Trap | undefined, pick: (items: readonly string[]) => string): { action: string; property: string } {
+  if (trap === undefined) return { action: '', property: '' }
+  const node = `s.node[${pick(['0', '1'])}]`
+  const isSpecial = `${node}.term ${pick(['>', '<'])} s.node[${node.includes('0') ? 1 : 0}].term`
+  if (trap === 'lopsided handler') {
+    // Only the first candidate pleads, so the representatives may never send to the one node that listens.
+    const action = `plead: on.action({ each: ids(2), when: (s, i) => !s.hasPleaded && s.node[i].term === 1 && s.node.every((node, j) => j === i || node.term === 0),
+      then: (s, i) => { s.hasPleaded = true; s.netOfPleas.send(i, 1 - i, 0) } }),
+    listen: on.receive('netOfPleas', { then: (s, i) => { if (i === ${pick(['0', '1'])} && ${pick(['true', ...observations])}) s.flag = 2 } }),`
+    return { action, property: '' }
+  }
+  const cells = '(s) => [s.node.map((node) => [node.term, node.mark]), s.flag, s.fuel, [...s.seen], s.log.isOrdered]'
+  const isQuiet = pick(['s.net === after.net', 'isDeepStrictEqual(s.net, after.net)'])
+  const excuse = trap === 'compared networks' ? isQuiet : `!(${isSpecial})`
+  return {
+    action: '',
+    property: `useful: on.step('', (s, after) => String([s].map(${cells})) !== String([after].map(${cells})) || ${excuse}),`,
+  }
+}
+
 /** Returns a model with its source text, for the message of a failure. */
-export function createTermProtocol(seed: number): { readonly model: counterpoint.Model; readonly source: string } {
+export function createTermProtocol(seed: number, trap?: Trap): { readonly model: counterpoint.Model; readonly source: string } {
   const random = seeded(seed)
   const pick = (items: readonly string[]): string => items[random(items.length)] as string
-  const nodes = pick(['2', '2', '2', '3'])
+  const nodes = pick(['2', '2', '2', trap === undefined ? '3' : '2'])
   const handler = (): string =>
     pick([
       `{ then: (s, i, t, j) => { if (${pick(filters)}) return; ${pick(reactions)}; ${pick(['', ...reactions])} } }`,
@@ -92,6 +117,7 @@ export function createTermProtocol(seed: number): { readonly model: counterpoint
   const observe = (): string => `(${pick(observations)}) && ${pick(['', '!'])}(${pick(observations)})`
   const node = '() => ({ term: 0, mark: 0 })'
   const fuel = nodes === '2' ? pick(['1', '2', '2']) : '1'
+  const { action, property } = setTrap(trap, pick)
   const source = `return defineModel({
   name: 'terms', about: '',
   state: () => ({
@@ -99,8 +125,9 @@ export function createTermProtocol(seed: number): { readonly model: counterpoint
     log: monitor({ name: 'log', initial: 0, events: { note: (last, t) => (last < 0 || t < last ? -1 : t) }, queries: { isOrdered: (last) => last >= 0 } }),
     net: network({ nodes: ${nodes}, ${pick(networkOptions)} }),
     acks: network({ nodes: 1, duplicates: Infinity }),
+    ${action && 'hasPleaded: cell(false), netOfPleas: network({ nodes: 2 }),'}
   }),
-  symmetry: () => ({ ids: ids(${nodes}), in: { node: perId(), net: {} } }),
+  symmetry: () => ({ ids: ids(${nodes}), in: { node: perId(), net: {}, ${action && 'netOfPleas: {}'} } }),
   ${pick(['', '', '', `boundary: (s) => !(${observe()} && s.flag === 1),`])}
   actions: (on) => ({
     campaign: on.action({
@@ -111,14 +138,16 @@ export function createTermProtocol(seed: number): { readonly model: counterpoint
     revive: on.action({ each: ids(${nodes}), then: (s, i) => { ${pick(revivals)}; ${pick(['', ...revivals])} } }),
     first: on.receive('net', ${handler()}),
     ${pick(['', '', `second: on.receive('net', ${handler()}),`])}
+    ${action}
     ack: on.receive('acks', { then: (s, _, t) => { if (${pick(['s.flag === 0', 's.fuel > 0', 'false'])}) return; s.seen.add(t) } }),
   }),
   properties: (on) => ({
     one: on.always((s) => !(${observe()})),
     other: on.always((s) => !(${observe()} && ${observe()})),
     reached: on.sometimes((s) => ${observe()}),
-    ${pick(stepProperties)}
+    ${property || pick(stepProperties)}
   }),
 })`
-  return { model: compileFunction(source, Object.keys(counterpoint))(...Object.values(counterpoint)), source }
+  const scope = { ...counterpoint, isDeepStrictEqual }
+  return { model: compileFunction(source, Object.keys(scope))(...Object.values(scope)), source }
 }

@@ -65,7 +65,8 @@ export function referenceExplore(program: Program, maxStates: number = Number.PO
         const counts = actions[action]
         if (counts) counts.taken++
         if (canonicalKey(after) !== canonicalKey(state)) effective.add(action)
-        if (model.inside(after)) note(model.checkStep(state, after), levels.length + 1)
+        const failures = model.checkStep(state, after)
+        note(model.inside(after) ? failures : failures.filter(({ property }) => appliesToExits(program, property)), levels.length + 1)
         visit(after, next)
       }
       for (const name of new Set(transitions.map(({ action }) => action))) {
@@ -79,6 +80,11 @@ export function referenceExplore(program: Program, maxStates: number = Number.PO
   const slots = countValues(program, [...states.values()])
   const counts = { distinct: states.size, generated, depth: levels.length, levels, terminal, outside }
   return { states, ...counts, complete, actions, ineffective, slots, found }
+}
+
+export function appliesToExits({ properties }: Program, name: string): boolean {
+  const property = properties.get(name)
+  return property?.kind === 'step' && property.isOfExits === true
 }
 
 function countValues({ shape }: Program, states: readonly State[]): Record<string, number> {

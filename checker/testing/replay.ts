@@ -3,6 +3,7 @@ import { canonicalKey } from '../../core/json.ts'
 import { type Finding, type Simulation, type State, simulation } from '../interpreter/simulation.ts'
 import type { Program } from '../language/program.ts'
 import type { Trace } from '../language/trace.ts'
+import { appliesToExits } from './reference.ts'
 
 export interface ReplayedTrace {
   readonly states: readonly State[]
@@ -17,7 +18,8 @@ export function replay(program: Program, trace: Trace): ReplayedTrace {
   for (const [i, step] of trace.steps.entries()) {
     const taken = model.take(states[i] as State, step)
     if ('refused' in taken) throw new Error(`step ${i + 1} of the trace does not replay: ${taken.refused}`)
-    if (!model.inside(taken.after)) throw new Error(`step ${i + 1} of the trace leaves the boundary`)
+    const mayLeave = i === trace.steps.length - 1 && appliesToExits(program, trace.property)
+    if (!mayLeave && !model.inside(taken.after)) throw new Error(`step ${i + 1} of the trace leaves the boundary`)
     if (taken.process !== step.process)
       throw new Error(`step ${i + 1} of the trace is by ${step.process}, in the model by ${taken.process}`)
     states.push(taken.after)

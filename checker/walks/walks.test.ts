@@ -138,7 +138,7 @@ describe.each(['random', 'pct', 'simulate'] as const)('%s', (strategy) => {
             },
           }),
         }),
-        properties: (on) => ({ p: on.always((s) => s.n <= 3) }),
+        properties: (on) => ({ p: on.always((s) => s.n <= 4) }),
         boundary: (s) => s.n <= 3,
       }),
       { strategy, walks: 20, maxDepth: 50 },

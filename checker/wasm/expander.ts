@@ -129,7 +129,7 @@ export class WasmExpander implements Expander {
     const expanded = module.expand(from, Math.min(states.reach(from, to), from + this.#settings.roundStates))
     const done = expanded === 0 ? null : module.settle(from, expanded, sizeMax)
     if (done !== null) this.#commitRounds(states, { expanded: done, first: size, parentsAt: module.parents.value })
-    this.#options.checker.countMemoized(states.size - size)
+    this.#countMemoized(states.size - size)
     states.checkSymmetry(from, done ?? 0)
     return done
   }
@@ -174,7 +174,7 @@ export class WasmExpander implements Expander {
    */
   #countStatesBefore(id: number): void {
     if (id <= this.#firstUncounted) return
-    this.#options.checker.countMemoized(id - this.#firstUncounted)
+    this.#countMemoized(id - this.#firstUncounted)
     this.#firstUncounted = id
   }
 
@@ -199,6 +199,12 @@ export class WasmExpander implements Expander {
     // The visited set outlives the workers, and must not wait for them when it rebuilds its index.
     this.#pool = null
     this.flushCounts()
+  }
+
+  #countMemoized(states: number): void {
+    const { checker, space } = this.#options
+    checker.countMemoized(states)
+    space.boundary?.outsideChecker?.countMemoized(states)
   }
 
   /** Rebuilds the transition cache if it is full or stale. Returns the visited set, or `null` if WebAssembly cannot continue. */
@@ -281,7 +287,7 @@ export class WasmExpander implements Expander {
       askSuccessors: (map, state) => answerUnlessHalted(0, () => cache().askSuccessors(map >>> 0, state >>> 0)),
       askArguments: (part, value) => cache().askArguments(part >>> 0, value),
       askOperation: (operation, value) => cache().askOperation(operation, value),
-      askInside: (state) => answerUnlessHalted(0, () => cache().askInside(state >>> 0)),
+      askInside: (state, parent, group) => answerUnlessHalted(0, () => cache().askInside(state >>> 0, parent >>> 0, group)),
       askMayEnd: (state) => answerUnlessHalted(0, () => cache().askMayEnd(state >>> 0)),
       askCommute: (a, b) => cache().askCommute(a, b),
       askVerdict: (state, id, place) => {

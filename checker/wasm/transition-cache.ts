@@ -5,6 +5,7 @@
  * therefore use plain loops wherever that avoids allocating arrays and closures.
  */
 
+import type { Boundary } from '../engine/boundary.ts'
 import type { Space } from '../engine/space.ts'
 import type { StateFinding, StatePropertyChecker } from '../engine/state-properties.ts'
 import type { TransitionGroup } from '../engine/successors.ts'
@@ -68,7 +69,9 @@ export class WasmTransitionCache implements HostCallbacks {
   readonly #operations: HashTable
   readonly #operation: Int32Array = new Int32Array(2)
   readonly #verdicts: WasmVerdictCache
+  /** Maps a state inside the boundary to `yes`, and one outside to the address of `#outsideVerdicts`, or to `no` if there are none. */
   readonly #boundaryCache: PartsMap | null
+  readonly #outsideVerdicts: WasmVerdictCache | null
   /** The address of each thread's action counts. */
   readonly #enabled: readonly number[]
 
@@ -89,6 +92,8 @@ export class WasmTransitionCache implements HostCallbacks {
     const newMap = (): PartsMap => new PartsMap(memory, layout, machine.memo.projections)
     this.#verdicts = new WasmVerdictCache(check.checker, memory, newMap, machine.settings.verdictMissesMin)
     this.#boundaryCache = boundary && newMap()
+    const outsideChecker = boundary?.outsideChecker ?? null
+    this.#outsideVerdicts = outsideChecker && new WasmVerdictCache(outsideChecker, memory, newMap, machine.settings.verdictMissesMin)
     const actionWords = Math.ceil(enabled.length / 32)
     const enabledWords = setWords + 32 * actionWords + paddingWords
     const enabledAt = memory.allocatePadded(check.workers * enabledWords) + 4 * setWords
@@ -212,14 +217,18 @@ export class WasmTransitionCache implements HostCallbacks {
     })
   }
 
-  askInside(state: number): number {
-    const { boundary } = this.#check.space
+  askInside(state: number, parent: number, group: number): number {
+    const boundary = this.#check.space.boundary as Boundary
+    const verdicts = this.#outsideVerdicts
     this.#unpack(state)
+    if (verdicts !== null && group >= 0) return verdicts.evaluate(group, this.#values, parent, this.#writeVerdict).length > 0 ? yes : no
     const reads: number[] = []
-    const answer = boundary?.admitsWithReads(this.#values, reads) === false ? no : yes
+    const isInside = boundary.isInside(this.#values, reads)
+    const answer = isInside || boundary.admits(this.#values) ? yes : no
     return this.#tryWrite(() => {
       // Do not widen the key for a state outside the boundary. That would lower the hit rate for the far more numerous states inside.
-      if (answer === yes || this.#boundaryCache?.covers(reads)) this.#boundaryCache?.set(this.#values, reads, answer)
+      if (isInside || this.#boundaryCache?.covers(reads))
+        this.#boundaryCache?.set(this.#values, reads, isInside ? yes : (verdicts?.address ?? no))
       return answer
     })
   }
@@ -235,15 +244,17 @@ export class WasmTransitionCache implements HostCallbacks {
 
   askVerdict(state: number, id: number, place: number): number {
     this.#unpack(state)
-    const findings = this.#verdicts.evaluate(place, this.#values, id, (write) =>
-      this.#tryWrite(() => {
-        write()
-        return yes
-      }),
-    )
+    const findings = this.#verdicts.evaluate(place, this.#values, id, this.#writeVerdict)
     if (findings.length === 0) return 0
     this.#check.found(findings, id)
     return 1
+  }
+
+  readonly #writeVerdict = (write: () => void): void => {
+    this.#tryWrite(() => {
+      write()
+      return yes
+    })
   }
 
   #tryWrite(write: () => number): number {

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { collectFailures } from '../../core/failure-messages.ts'
 import { atomic, available, converged, durable } from './convergence.ts'
 
 describe('predicates on replicated state', () => {
@@ -30,4 +31,9 @@ describe('predicates on replicated state', () => {
     expect(atomic([false, null])).toBe(true)
     expect(atomic([null, true, false])).toBe('part 1 took effect, but part 2 did not')
   })
+})
+
+it('a failed predicate is false inside a property, which then returns its message', () => {
+  const property = collectFailures((replicas: number[]) => converged(replicas) && atomic([true]), true)
+  expect([property([1, 1]), property([1, 2])]).toEqual([true, 'replica 0 holds 1 and replica 1 holds 2'])
 })

@@ -60,12 +60,14 @@ interface Calls {
   current: ModelCall | null
   /** Increases whenever the contents of a slot may have changed; views cache query results until then. */
   version: number
+  /** Runs after each call that is not nested. */
+  afterCall: (() => void) | null
 }
 
 // Symbol.for: a user's model file may load a second copy of this module.
 const key: unique symbol = Symbol.for('counterpoint.calls') as never
 const shared = globalThis as { [key]?: Calls }
-shared[key] ??= { current: null, version: 0 }
+shared[key] ??= { current: null, version: 0, afterCall: null }
 export const calls: Calls = shared[key]
 
 function createCall(): ModelCall {
@@ -105,6 +107,7 @@ export function callModel<T>(host: CallHost<T>): T {
       host.rollBack()
       if (!host.isSame(result, attempt(call, host))) throw pick.ambiguity()
     }
+    if (outer === null) calls.afterCall?.()
     return result
   } finally {
     calls.current = outer

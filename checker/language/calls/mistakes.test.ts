@@ -26,23 +26,31 @@ function compileModel({ state = '', event = '', effect = '', property = 'true' }
 }
 
 describe('a message in a quantifier', () => {
-  it.each(['s.family', 's.list', '[...s.queue]', 'ids(2)', '[1, 2]'])('warns once, with the line, on %s', { tags: 'slow' }, (list) => {
+  it.each(['s.family', 's.list', '[...s.queue]', 'ids(2)', '[1, 2]'])('is an error, with the line, on %s', { tags: 'slow' }, (list) => {
     for (const quantifier of ['every', 'some'])
-      expect(check(compileModel({ property: `${list}.${quantifier}(() => s.n < 277 || 'overdrawn')` }))).toMatchObject({
-        verdict: 'holds',
-        warnings: [expect.stringMatching(new RegExp(`model.js:5:\\d+: the callback of \`${quantifier}\` .*everyOf`))],
-      })
+      expect(() => check(compileModel({ property: `${list}.${quantifier}(() => s.n < 277 || 'overdrawn')` }))).toThrow(
+        new RegExp(`model.js:5:\\d+: .*the callback of \`${quantifier}\` returned "overdrawn".*everyOf`),
+      )
   })
 
   it.each([
-    '[s.seen].every((one) => one.ok)',
     "[9].map((max) => s.n < max || 'too many').every(Boolean)",
-    "[9].map((max) => s.n < max || 'overdrawn').every(Boolean)",
     "[9, 999].map((max) => s.n < max || 'overdrawn').every(Boolean)",
     "[999, 9].map((max) => s.n < max || 'overdrawn').every((ok) => ok)",
-  ])('warns about a message that the callback only passes on: %s', (property) => {
+    "((below) => [9].every((max) => below(max)))((max) => s.n < max || 'too many')",
+  ])('is an error if the callback only passes it on: %s', (property) => {
+    expect(() => check(compileModel({ property }))).toThrow(/model.js:5:\d+: the callback of `every` .*everyOf/)
+  })
+
+  it('is a warning if it is a single word that could be data', () => {
+    const property = "[9].map((max) => s.n < max || 'overdrawn').every(Boolean)"
     expect(check(compileModel({ property })).warnings).toEqual([expect.stringContaining('everyOf')])
   })
+
+  it.each(["['Ann Lee'].some((_, i, names) => names[i])", "[new Map([[0, 'Ann Lee']])].some((names) => names.get(0))"])(
+    'is not suspected in data with spaces: %s',
+    (property) => expect(check(compileModel({ property })).verdict).toBe('holds'),
+  )
 
   it.each([
     's.family.every(Boolean)',

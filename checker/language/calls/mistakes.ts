@@ -4,19 +4,28 @@
  */
 import crypto from 'node:crypto'
 import { performance } from 'node:perf_hooks'
+import { badModel } from '../../../core/errors.ts'
 import { isInPlainEffect } from '../choices.ts'
 import { calls, errorWithCallers, rethrow } from './call.ts'
 import { directModelLocation, modelCallSite } from './source-location.ts'
 import { type BuiltIn, type WrappedFunction, Wrappers } from './wrappers.ts'
 
+/** A string that the callback of `every` or `some` has returned. */
+interface ReturnedString {
+  /** The location of the call and the name of the quantifier, or `null` if a library made the call. */
+  readonly site: { readonly prefix: string; readonly quantifier: string } | null
+  /** Whether the string has spaces, or another element gave `true`. Otherwise it may also be data that the model has computed. */
+  readonly looksLikeMessage: boolean
+}
+
 /** The findings of one check. */
 export class DiagnosticLog {
   readonly checksPurity: boolean
   readonly warnings: Set<string> = new Set()
-  /** The source texts of the callbacks that have returned a message. Each is located once, because a stack trace is slow. */
-  readonly callbacks: Set<string> = new Set()
-  /** The warning for each single word that a callback has passed on. The word may be data; see `listPassedMessages`. */
-  readonly words: Map<string, readonly string[]> = new Map()
+  /** Whether a callback has returned an element that is `true`. Until then, lists hold data, and not the results of checks. */
+  hasPassedOnTrue = false
+  /** The strings that callbacks have returned, and that are failure messages unless a state holds them; see `reviewReturnedStrings`. */
+  readonly strings: Map<string, ReturnedString> = new Map()
   /**
    * Maps each `WeakMap` or `WeakSet` to the `calls.version` at which an effect first added to it. The entry becomes -1 once the code that
    * adds to it has been located.
@@ -48,9 +57,19 @@ export function listMistakes(): readonly string[] {
   return [...(log?.warnings ?? [])]
 }
 
-/** Returns the warnings for words that reached `every` or `some`, as in `.map(check).every(Boolean)`, and that no state has held. */
-export function listPassedMessages(stored: readonly unknown[]): readonly string[] {
-  return [...(log?.words ?? [])].flatMap(([word, warnings]) => (stored.includes(word) ? [] : warnings))
+/**
+ * Judges the strings that reached `every` or `some`, as in `.map(check).every(Boolean)`, and returns further warnings.
+ * @param stored the primitives of all states, which are data
+ * @param isComplete whether the search has stored every state
+ * @throws UserError `bad-model` if one is a failure message
+ */
+export function reviewReturnedStrings(stored: readonly unknown[], isComplete: boolean): readonly string[] {
+  const warnings = [...(log?.strings ?? [])].flatMap(([text, { site, looksLikeMessage }]) => {
+    if (site === null || stored.includes(text)) return []
+    if (isComplete && looksLikeMessage) throw badModel(site.prefix + describeMessage(site.quantifier, JSON.stringify(text)))
+    return looksLikeMessage ? [] : site.prefix + describeMessage(site.quantifier, 'a string')
+  })
+  return [...new Set(warnings)]
 }
 
 /** Runs model code that does not go through `callModel`, such as `state`. Throws if it is impure, even if it catches the error. */
@@ -160,46 +179,50 @@ function wrapQuantifier(name: string, original: BuiltIn): BuiltIn {
 
 type Predicate = (element: unknown, index: number, all: unknown) => unknown
 
-/** Wraps the callback of `every` or `some`, so that it warns if it returns a failure message. */
+/**
+ * Wraps the callback of `every` or `some`, so that a failure message does not count as true. A message that the callback spells out is an
+ * error at once. Any other string may be data, as in `nodes.some((node) => node.leader)`, and is judged after the search.
+ */
 export function watchForMessages(quantifier: string, test: Predicate, self: unknown): Predicate {
   if (typeof test !== 'function') return test
   let text = ''
+  let isPassedOn = false
   let hasTrue = false
   return (element, index, all) => {
     // `Boolean` would hide the messages in `list.map(check).every(Boolean)`.
     const result = test === Boolean ? element : test.call(self, element, index, all)
+    if (result === true && element === true && log !== null) log.hasPassedOnTrue = true
     if (result === true) hasTrue = true
-    else if (typeof result === 'string') text = result
-    if (text !== '' && isMessage(text, test, hasTrue)) reportMessage(quantifier, String(test))
-    else if (text !== '' && element === text && log?.words.has(text) === false) log.words.set(text, describeMessage(quantifier))
+    else if (typeof result === 'string' && result !== '') [text, isPassedOn] = [result, result === element]
+    if (text !== '' && (result === true || result === text)) noteString(quantifier, String(test), text, isPassedOn, hasTrue)
     return Boolean(result)
   }
 }
 
-/** Matches source text that can produce a string instead of only reading one: a literal, `||`, a conditional or a call. */
-const producesString = /['"`]|\|\||\?[^.]|\bif\b|[\w$]\(/
+/** Matches the start of a string literal that is an alternative result, as in `ok || 'overdrawn'`. The group is its text up to any `${`. */
+const resultLiteral = /(?:\|\||[?:]|=>|\breturn)\s*['"`]([^'"`$\\]*)/g
+/** Matches source text that can produce a string instead of only looking one up: a literal, `||`, a conditional or a call. */
+const producesString = /['"`]|\|\||\?[^.]|\bif\b|[\w$](?<!\.(?:get|at|trim))\(/
 
-/**
- * Returns whether a string that a predicate returned is a failure message. A single word that is only read is data, as in
- * `nodes.some((node) => node.leader)`, unless another element gave `true`.
- */
-function isMessage(text: string, test: Predicate, hasTrue: boolean): boolean {
-  return hasTrue || text.includes(' ') || (test !== Boolean && producesString.test(String(test)))
+function noteString(quantifier: string, source: string, text: string, isPassedOn: boolean, hasTrue: boolean): void {
+  if (log === null || !(isPassedOn || hasTrue || producesString.test(source))) return
+  const known = log.strings.get(text)
+  if (known?.site === null) return
+  const looksLikeMessage = hasTrue || (text.includes(' ') && (!isPassedOn || log.hasPassedOnTrue))
+  const isSpelledOut = [...source.matchAll(resultLiteral)].some(
+    ([, start = '']) => start === text || (start !== '' && looksLikeMessage && text.startsWith(start)),
+  )
+  // A stack trace is slow, so each string is located once.
+  if (!isSpelledOut && known !== undefined && (known.looksLikeMessage || !looksLikeMessage)) return
+  const error = errorWithCallers('bad-model', describeMessage(quantifier, JSON.stringify(text)))
+  const caller = modelCallSite(error)
+  const site = caller?.isThroughLibrary ? null : { prefix: caller === null ? '' : `${caller.location}: `, quantifier }
+  if (isSpelledOut && site !== null) rethrow(error)
+  log.strings.set(text, { site, looksLikeMessage })
+  if (site !== null && looksLikeMessage) log.warnings.add(site.prefix + describeMessage(quantifier, 'a string'))
 }
 
-function reportMessage(quantifier: string, source: string): void {
-  if (log === null || log.callbacks.has(source)) return
-  log.callbacks.add(source)
-  for (const warning of describeMessage(quantifier)) log.warnings.add(warning)
-}
-
-/** Returns the warning for the current call of `every` or `some`, or none if a library made it. */
-function describeMessage(quantifier: string): string[] {
-  const site = modelCallSite(errorWithCallers('bad-model', ''))
-  if (site?.isThroughLibrary) return []
+function describeMessage(quantifier: string, returned: string): string {
   const remedy = quantifier === 'every' ? 'use everyOf(elements, check)' : 'compare it with `=== true`, or use everyOf(elements, check)'
-  return [
-    `${site === null ? '' : `${site.location}: `}the callback of \`${quantifier}\` returned a string, which counts as true, so a ` +
-      `violation may have been missed. If it is a failure message, ${remedy}; otherwise return a boolean.`,
-  ]
+  return `the callback of \`${quantifier}\` returned ${returned}, which counts as true and can hide a violation. If it is a failure message, ${remedy}; otherwise return a boolean.`
 }

@@ -111,10 +111,13 @@ export class StateObjects implements SlotAccess {
     }
   }
 
-  #fromTwin({ id, from, to }: SlotNode): object | undefined {
+  #fromTwin({ id, from, to, slot: declared }: SlotNode): object | undefined {
     const { twin } = this
     const known = twin === null ? undefined : twin.objects.#objects[id]
     if (known === undefined) return undefined
+    // Whether both states have the same network object tells a step property whether the messages have changed.
+    const usage = (declared as { readonly info?: { readonly usage: { reads: number; readonly isWatched: boolean } } }).info?.usage
+    if (usage?.isWatched) usage.reads++
     for (let slot = from; slot < to; slot++) if (!twin?.isUnchanged(slot)) return undefined
     return known
   }

@@ -14,6 +14,7 @@ import type { Json } from '../../../core/json.ts'
 import { PairMap } from '../../../core/pair-map.ts'
 import type { SlotValues } from '../../engine/slot-values.ts'
 import type { Handlers } from './handlers.ts'
+import type { DeliveryImages } from './images.ts'
 import type { Scope } from './scope.ts'
 
 /** The verdicts on a message at a value. `discarded` is a guess of `dead` on which the search has relied. */
@@ -39,6 +40,7 @@ export class DeadMessages {
   work = 0
   readonly #handlers: Handlers
   readonly #values: SlotValues
+  readonly #images: DeliveryImages | null
   readonly #all: MessageVerdicts[] = []
   readonly #byMessage: readonly Map<number, MessageVerdicts>[]
   /** For each inbox, maps the version of a value and the contents of the inbox to the contents that are kept. */
@@ -47,11 +49,13 @@ export class DeadMessages {
   readonly #versions: (number | undefined)[] = []
   #versionCount = 0
 
-  constructor(scope: Scope, inboxes: readonly number[], handlers: Handlers, values: SlotValues) {
+  /** @param images present in a symmetric search, where a message counts as ignored only if all its images are */
+  constructor(scope: Scope, inboxes: readonly number[], handlers: Handlers, values: SlotValues, images: DeliveryImages | null = null) {
     this.scope = scope
     this.inboxes = inboxes
     this.#handlers = handlers
     this.#values = values
+    this.#images = images
     this.#byMessage = inboxes.map(() => new Map())
     this.filtered = inboxes.map(() => new Set())
     this.#kept = inboxes.map(() => new PairMap())
@@ -83,6 +87,13 @@ export class DeadMessages {
     for (const verdicts of this.#all)
       if (from < verdicts.byValue.length && (verdicts.byValue[from] as number) >= dead && !this.#isDead(verdicts, to))
         this.#revive(verdicts, from)
+  }
+
+  /** Returns whether the handlers ignore a message in a state, and read only the scope in doing so. */
+  isIgnoredIn(inbox: number, message: number, state: Int32Array): boolean {
+    poll()
+    this.work++
+    return this.#handlers.findReadsIfIgnored(inbox, message, state)?.every((slot) => this.scope.slots.includes(slot)) === true
   }
 
   #filter(index: number, contents: number, value: number): number {
@@ -130,10 +141,8 @@ export class DeadMessages {
   }
 
   #isIgnored({ inbox, message }: MessageVerdicts, value: number): boolean {
-    poll()
-    this.work++
-    const { examples, slots } = this.scope
-    return this.#handlers.findReadsIfIgnored(inbox, message, examples[value] as Int32Array)?.every((slot) => slots.includes(slot)) === true
+    const state = this.scope.examples[value] as Int32Array
+    return this.isIgnoredIn(inbox, message, state) && this.#images?.isIgnoringSymmetric(inbox, message, state) !== false
   }
 
   /** Withdraws the guess at a value, and at every value that leads to it. */

@@ -9,7 +9,8 @@ import { OrbitCanonicalizer } from '../symmetry/orbits.ts'
 import type { Transposition, Transpositions } from '../symmetry/transpositions.ts'
 import { CoverIndex } from './cover-index.ts'
 import { DeadMessages } from './dead-messages.ts'
-import { Handlers } from './handlers.ts'
+import { Handlers, runUnlessFailing } from './handlers.ts'
+import { DeliveryImages } from './images.ts'
 import { Scope } from './scope.ts'
 
 export class Inference implements SuccessorFilter {
@@ -17,6 +18,7 @@ export class Inference implements SuccessorFilter {
   readonly #space: Space
   readonly #handlers: Handlers
   readonly #transpositions: Transpositions | null
+  readonly #images: DeliveryImages | null
   /** Gives the states of an orbit the same order of processes, whatever their messages, so that one can cover another. */
   readonly #orientation: Canonicalizer | null
   /** The verdicts for each scope. With symmetry, the image of each scope is among them, possibly without an inbox. */
@@ -31,6 +33,17 @@ export class Inference implements SuccessorFilter {
     this.#space = space
     this.#handlers = new Handlers(machine)
     this.#transpositions = transpositions
+    this.#images =
+      transpositions &&
+      new DeliveryImages(transpositions, {
+        isIgnored: (inbox, message, state, reads) => {
+          const verdicts = this.#list.find(({ inboxes }) => inboxes.includes(inbox)) as DeadMessages
+          reads.push(...verdicts.scope.slots)
+          return verdicts.isIgnoredIn(inbox, message, state)
+        },
+        mayStutter: (state, reads) =>
+          runUnlessFailing(() => machine.successors.entries.actionProperties.check(state, [], reads))?.length === 0,
+      })
     const { inboxes } = this.#handlers
     this.#orientation = transpositions && new OrbitCanonicalizer(transpositions, machine.values, table.layout, inboxes)
     this.cover = new CoverIndex(inboxes, machine.values, reserve)
@@ -104,6 +117,11 @@ export class Inference implements SuccessorFilter {
     return (state) => suspects.some(({ scope, values }) => values.has(scope.valueIn(state)))
   }
 
+  /** Returns whether the step properties judge a step without changes alike in all images of a state. */
+  isStutteringSymmetric(state: Int32Array): boolean {
+    return this.#images?.isStutteringSymmetric(state) !== false
+  }
+
   /** Creates a scope for each distinct set of slots. With symmetry, it first gives each inbox the images of the others' slots. */
   #createScopes(slotsByInbox: Map<number, Set<number>>): void {
     const swaps = this.#transpositions?.neighbours ?? []
@@ -121,7 +139,7 @@ export class Inference implements SuccessorFilter {
     for (const [inbox, slots] of slotsByInbox)
       getOrMake(inboxesBySlots, nameSlots(slots), () => ({ slots: [...slots], inboxes: [] })).inboxes.push(inbox)
     for (const [name, { slots, inboxes }] of inboxesBySlots)
-      this.#verdicts.set(name, new DeadMessages(new Scope(slots), inboxes, this.#handlers, this.#space.machine.values))
+      this.#verdicts.set(name, new DeadMessages(new Scope(slots), inboxes, this.#handlers, this.#space.machine.values, this.#images))
     this.#list = [...this.#verdicts.values()]
     this.#current = new Int32Array(this.#list.length)
   }

@@ -172,7 +172,9 @@ describe('symmetry', () => {
         }),
       }),
       boundary: (s) => going < 3 || s.at[2] !== 2,
-      properties: (on) => ({ good: on.always((s) => (going > 0 ? !s.at.includes(2) : s.at[0] !== 1 || !s.isLate)) }),
+      properties: (on) => ({
+        good: on.always((s) => (going > 0 ? !s.at.includes(2) || (going === 3 && !s.isLate) : s.at[0] !== 1 || !s.isLate)),
+      }),
     })
     expect(check(model).verdict).toBe('violated')
     expect(errorMessageOf(() => symmetric(model))).toContain(`${named} behaves differently when`)

@@ -107,9 +107,11 @@ describe('the findings of swarm walks', () => {
     expect(result).toMatchObject({ violations: [], terminal: 0, outside: 10, depth: 20 })
   })
 
-  it('include nothing about an initial state outside the boundary', () => {
-    const model = defineCounter('done: () => false, boundary: (s) => s.n > 0, properties: (on) => ({ p: on.always(() => false) })')
-    expect(walk(model)).toMatchObject({ violations: [], generated: 0, outside: 100 })
+  it('include only the violated invariants of an initial state outside the boundary', () => {
+    const define = (holds: boolean) =>
+      defineCounter(`done: () => false, boundary: (s) => s.n > 0, properties: (on) => ({ p: on.always(() => ${holds}) })`)
+    expect(walk(define(true))).toMatchObject({ violations: [], generated: 0, outside: 100 })
+    expect(walk(define(false))).toMatchObject({ violations: [{ property: 'p', depth: 1 }] })
   })
 
   it('include a witness, which ends a witness search', () => {

@@ -217,9 +217,15 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
         if (boundary !== 0) {
           writeState(scratchState, n0, n1, n2, n3)
           let answer = findParts(boundary, scratchState)
+          let missed = -1
+          if (answer > 2) {
+            // The state is outside, and the answer is the address of the verdicts of the invariants that apply there.
+            missed = firstMissIn(answer, scratchState)
+            answer = missed < 0 ? 1 : 0
+          }
           if (answer === 0) {
             if (!isFirst) return id - from
-            answer = askInside(scratchState)
+            answer = askInside(scratchState, id, missed)
             if (answer === 0) return 0
           }
           if (answer === 1) {
@@ -323,7 +329,11 @@ export function hasFinding(state: usize, id: u32): bool {
 
 /** Returns the index of the first verdict map that misses for a state, or -1 if the state is cached as having no findings. */
 export function firstVerdictMiss(state: usize): i32 {
-  const list = loadPublished(verdicts)
+  return firstMissIn(verdicts, state)
+}
+
+function firstMissIn(cache: usize, state: usize): i32 {
+  const list = loadPublished(cache)
   for (let at = list; load<usize>(at) !== 0; at += 4) if (findParts(load<usize>(at), state) === 0) return (at - list) >> 2
   return -1
 }

@@ -1,0 +1,139 @@
+/** Reads and assigns the variables of closures through V8's inspector. A session on its own thread is synchronous, and opens no port. */
+import type { Runtime, Session } from 'node:inspector'
+import { isUserFile } from '../language/calls/source-location.ts'
+
+export type Closure = (...given: never[]) => unknown
+export type Setter = (value: unknown) => void
+
+/** The URL of each script, by its ID. Listing them takes tens of milliseconds at first, so the list serves all checks. */
+const scriptUrls = new Map<string, string>()
+/** The name under which the inspector's expressions find the objects of this module. */
+const handOver = 'counterpoint.closures'
+
+export class ClosureInspector {
+  readonly #session: Session
+  /** The object through which values pass to and from the inspector, which itself returns only their IDs. */
+  readonly #box: { value?: unknown } = {}
+  readonly #boxId: string | undefined
+  readonly #scripts: Map<Closure, string | undefined> = new Map()
+
+  /** Returns `null` where V8's inspector is missing or forbidden, as in Bun and under Node's permission model. Call `close` afterwards. */
+  static open(): ClosureInspector | null {
+    try {
+      return new ClosureInspector()
+    } catch {
+      return null
+    }
+  }
+
+  private constructor() {
+    const inspector = process.getBuiltinModule('node:inspector')
+    this.#session = new inspector.Session()
+    this.#session.connect()
+    // The expression runs in the main context, and test runners have globals of their own, so a module carries the box.
+    Reflect.set(inspector, handOver, this.#box)
+    try {
+      const expression = `process.getBuiltinModule('node:inspector')['${handOver}']`
+      this.#boxId = this.#post<Runtime.EvaluateReturnType>('Runtime.evaluate', { expression }).result.objectId
+    } finally {
+      Reflect.deleteProperty(inspector, handOver)
+    }
+    this.#session.on('Debugger.scriptParsed', ({ params }) => scriptUrls.set(params.scriptId, params.url))
+  }
+
+  close(): void {
+    this.#session.disconnect()
+  }
+
+  /** Returns whether a function is defined in a user's file, and not in a library, in Node or in this package. */
+  isUserCode(f: Closure): boolean {
+    const script = this.#findScript(f)
+    // A bundler may have put this package into the user's file.
+    if (script === undefined || script === this.#findScript(ClosureInspector.open)) return false
+    if (!scriptUrls.has(script)) this.#withDebugger(() => {})
+    return isUserFile(scriptUrls.get(script) ?? '')
+  }
+
+  /** Returns copies of the scopes around a function, innermost first and without the global one. */
+  readScopes(f: Closure): Readonly<Record<string, unknown>>[] {
+    const objectId = this.#readInternal(f, '[[Scopes]]')?.objectId
+    if (objectId === undefined) return []
+    this.#callOnBox('function (scopes) { this.value = scopes }', [{ objectId }])
+    const scopes = Array.from(this.#box.value as ArrayLike<{ readonly object: Record<string, unknown> }>)
+    return scopes.slice(0, -1).map(({ object }) => object)
+  }
+
+  /**
+   * Runs some code, and returns setters for variables. Only code inside a scope can assign its variables, so each setter is created by the
+   * condition of a breakpoint, which never pauses. A variable gets none if the code does not call its function.
+   */
+  collectSetters<V extends { readonly holder: Closure; readonly name: string }>(variables: readonly V[], run: () => void): Map<V, Setter> {
+    const setters = new Map<V, Setter>()
+    if (variables.length === 0) {
+      run()
+      return setters
+    }
+    this.#withDebugger(() => {
+      const breakpoints = new Map<Closure, object>()
+      Reflect.set(globalThis, handOver, (index: number, setter: Setter): void => {
+        const variable = variables[index] as V
+        setters.set(variable, setter)
+        // A function with a breakpoint is slow.
+        const breakpoint = breakpoints.get(variable.holder)
+        if (breakpoints.delete(variable.holder)) this.#post('Debugger.removeBreakpoint', breakpoint)
+      })
+      try {
+        for (const holder of new Set(variables.map((variable) => variable.holder))) {
+          const handOvers = variables.flatMap(({ name, holder: own }, index) =>
+            own === holder ? `globalThis['${handOver}'](${index}, (${name}_) => { ${name} = ${name}_ })` : [],
+          )
+          const parameters = { objectId: this.#identify(holder), condition: `void (${handOvers.join()})` }
+          breakpoints.set(holder, this.#post('Debugger.setBreakpointOnFunctionCall', parameters))
+        }
+        run()
+      } finally {
+        Reflect.deleteProperty(globalThis, handOver)
+      }
+    })
+    return setters
+  }
+
+  #withDebugger(run: () => void): void {
+    this.#post('Debugger.enable')
+    try {
+      run()
+    } finally {
+      this.#post('Debugger.disable')
+    }
+  }
+
+  #findScript(f: Closure): string | undefined {
+    if (!this.#scripts.has(f)) this.#scripts.set(f, this.#readInternal(f, '[[FunctionLocation]]')?.value?.scriptId)
+    return this.#scripts.get(f)
+  }
+
+  #readInternal(f: Closure, name: string): Runtime.RemoteObject | undefined {
+    const parameters = { objectId: this.#identify(f), ownProperties: true }
+    const { internalProperties } = this.#post<Runtime.GetPropertiesReturnType>('Runtime.getProperties', parameters)
+    return internalProperties?.find((property) => property.name === name)?.value
+  }
+
+  #identify(f: Closure): string | undefined {
+    this.#box.value = f
+    return this.#callOnBox('function () { return this.value }', []).objectId
+  }
+
+  #callOnBox(functionDeclaration: string, given: readonly Runtime.CallArgument[]): Runtime.RemoteObject {
+    const parameters = { objectId: this.#boxId, functionDeclaration, arguments: given }
+    return this.#post<Runtime.CallFunctionOnReturnType>('Runtime.callFunctionOn', parameters).result
+  }
+
+  #post<Reply = object>(method: string, parameters: object = {}): Reply {
+    let outcome: { readonly error: Error | null; readonly reply: unknown } | undefined
+    this.#session.post(method, parameters, (error, reply) => {
+      outcome = { error, reply }
+    })
+    if (outcome?.error !== null) throw outcome?.error ?? new Error(`the inspector has not answered ${method}`)
+    return outcome.reply as Reply
+  }
+}

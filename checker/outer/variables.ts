@@ -1,0 +1,186 @@
+/**
+ * Finds the **outer variables** of a model: those that its functions, and the user's functions that they reach, name outside themselves.
+ * Their values can be saved, compared and restored. The insides of libraries and private fields are left alone.
+ */
+import { types } from 'node:util'
+import { calls } from '../language/calls/call.ts'
+import { isReference } from '../values/classes.ts'
+import type { Closure, ClosureInspector, Setter } from './closures.ts'
+
+export interface OuterVariable {
+  readonly name: string
+  /** A function that names the variable. A variable that is assigned somewhere is listed once for each such function. */
+  readonly holder: Closure
+  readonly isAssigned: boolean
+  readonly initial: SavedValue
+}
+
+/** A value, with the contents of every object that it reaches. */
+export interface SavedValue {
+  readonly value: unknown
+  readonly contents: ReadonlyMap<object, Contents>
+  /** The number of members in `contents`. */
+  readonly size: number
+}
+
+interface Contents {
+  readonly properties: readonly (readonly [key: PropertyKey, value: unknown])[]
+  /** The entries of a `Map` or `Set`. */
+  readonly entries: readonly (readonly [key: unknown, value: unknown])[]
+}
+
+/** The most members that a variable may reach before a check. A larger one is taken for a constant table, and is not watched. */
+const sizeMax = 5000
+
+const identifiers = /(?<![\w$.])[A-Za-z_$][\w$]*|(?<=\.\.\.)[A-Za-z_$][\w$]*/g
+/** Matches an assignment or an increment. One of the groups has the variable's name, or a pattern that contains it. */
+const assignments =
+  /(?<![\w$.]|\b(?:const|let|var)\s+)(?:([\w$]+)\s*(?:\+\+|--|(?:[-+*/%&|^?]{0,2}|<<|>>>?)=(?![=>]))|([[{][\w$\s,.:]*[\]}])\s*=(?![=>]))|(?:\+\+|--)([\w$]+)(?![\w$.[])/g
+
+export class OuterVariables {
+  readonly all: readonly OuterVariable[]
+  readonly #inspector: ClosureInspector
+
+  constructor(inspector: ClosureInspector, roots: Iterable<unknown>) {
+    this.#inspector = inspector
+    const functions = new Set([...roots].filter(isClosure))
+    const found: Omit<OuterVariable, 'isAssigned'>[] = []
+    const saved = new Map<unknown, SavedValue | null>()
+    const assigned = new Set<string>()
+    for (const holder of functions) {
+      if (!inspector.isUserCode(holder)) continue
+      const source = Function.prototype.toString.call(holder)
+      for (const [, ...groups] of source.matchAll(assignments)) for (const name of groups.join().match(/[\w$]+/g) ?? []) assigned.add(name)
+      for (const [name, value] of this.#listNamed(holder, source)) {
+        if (!saved.has(value)) saved.set(value, this.#save(value, sizeMax, functions))
+        const initial = saved.get(value)
+        if (initial) found.push({ name, holder, initial })
+      }
+    }
+    const listed = new Set<SavedValue>()
+    this.all = found.flatMap((variable): OuterVariable[] => {
+      const isAssigned = assigned.has(variable.name)
+      if (!isAssigned && (variable.initial.contents.size === 0 || listed.has(variable.initial))) return []
+      listed.add(variable.initial)
+      return [{ ...variable, isAssigned }]
+    })
+  }
+
+  save(variable: OuterVariable): SavedValue {
+    return this.#save(this.#read(variable), Number.POSITIVE_INFINITY, new Set()) as SavedValue
+  }
+
+  hasChanged(variable: OuterVariable): boolean {
+    const { value, contents } = variable.initial
+    if (!Object.is(this.#read(variable), value)) return true
+    for (const [object, before] of contents) if (!isSame(before, readContents(object))) return true
+    return false
+  }
+
+  #read({ name, holder, isAssigned, initial }: OuterVariable): unknown {
+    const scope = isAssigned ? this.#inspector.readScopes(holder).find((one) => Object.hasOwn(one, name)) : undefined
+    return scope === undefined ? initial.value : scope[name]
+  }
+
+  /** Lists the variables that a function names. A module stands for the exports that it names, as in the `db_1.rows` of a compiler. */
+  #listNamed(holder: Closure, source: string): (readonly [name: string, value: unknown])[] {
+    const scopes = this.#inspector.readScopes(holder)
+    return [...new Set(source.match(identifiers))].flatMap((name) => {
+      const scope = scopes.find((one) => Object.hasOwn(one, name))
+      if (scope === undefined) return []
+      const value = scope[name]
+      if (!isModule(value)) return [[name, value] as const]
+      return Object.keys(value).flatMap((key) => (source.includes(`${name}.${key}`) ? [[key, Reflect.get(value, key)] as const] : []))
+    })
+  }
+
+  /**
+   * Returns `null` if the value reaches more than `limit` members.
+   * @param functions receives the functions that it reaches, including methods
+   */
+  #save(value: unknown, limit: number, functions: Set<Closure>): SavedValue | null {
+    const contents = new Map<object, Contents>()
+    let size = 0
+    const pending = new Set([value])
+    for (const object of pending) {
+      if (isClosure(object)) functions.add(object)
+      if (!isReference(object) || types.isProxy(object) || object === calls) continue
+      const owner: unknown = isClosure(object) ? object : Object.getPrototypeOf(object)?.constructor
+      const isOwn = isClosure(owner) && this.#inspector.isUserCode(owner)
+      if (isOwn) for (const method of listMethods(owner)) functions.add(method)
+      if (isOwn ? /\.#/.test(Function.prototype.toString.call(owner)) : !isBuiltInContainer(object, owner)) continue
+      if (size + countElements(object) > limit) return null
+      const own = readContents(object)
+      const members = [...own.properties.map(([, member]) => member), ...own.entries.flat()]
+      // A library's factory has made such a record, and keeps the rest of its data in closures.
+      if (!isOwn && own.properties.some(([, member]) => isClosure(member) && !this.#inspector.isUserCode(member))) continue
+      size += members.length
+      if (size > limit) return null
+      if (!(isClosure(object) && members.length === 0)) contents.set(object, own)
+      for (const member of members) pending.add(member)
+    }
+    return { value, contents, size }
+  }
+}
+
+/** Gives a variable a saved value again. Without a setter, it restores only the contents of the objects. */
+export function restoreValue({ value, contents }: SavedValue, setter: Setter | undefined): void {
+  setter?.(value)
+  for (const [object, saved] of contents) {
+    const current = readContents(object)
+    if (isSame(saved, current)) continue
+    for (const [key] of current.properties) Reflect.deleteProperty(object, key)
+    for (const [key, member] of saved.properties) Reflect.set(object, key, member)
+    if (types.isMap(object)) {
+      Map.prototype.clear.call(object)
+      for (const [key, member] of saved.entries) Map.prototype.set.call(object, key, member)
+    } else if (types.isSet(object)) {
+      Set.prototype.clear.call(object)
+      for (const [element] of saved.entries) Set.prototype.add.call(object, element)
+    }
+  }
+}
+
+/** Reads the enumerable data properties of an object, an array's length and a collection's entries. It calls no getter. */
+function readContents(object: object): Contents {
+  const properties = Object.keys(object).flatMap((key): Contents['properties'] => {
+    const descriptor = Object.getOwnPropertyDescriptor(object, key) as PropertyDescriptor
+    return 'value' in descriptor ? [[key, descriptor.value]] : []
+  })
+  if (Array.isArray(object)) properties.push(['length', object.length])
+  const entries = types.isMap(object) ? Map.prototype.entries.call(object) : types.isSet(object) ? Set.prototype.entries.call(object) : []
+  return { properties, entries: [...entries] }
+}
+
+function isSame(one: Contents, other: Contents): boolean {
+  const areSame = (pairs: Contents['entries'], others: Contents['entries']): boolean =>
+    pairs.length === others.length && pairs.every(([key, value], i) => Object.is(key, others[i]?.[0]) && Object.is(value, others[i]?.[1]))
+  return areSame(one.properties, other.properties) && areSame(one.entries, other.entries)
+}
+
+function countElements(object: object): number {
+  return Array.isArray(object) || types.isTypedArray(object) ? object.length : types.isMap(object) || types.isSet(object) ? object.size : 0
+}
+
+/** Lists the methods and accessors of a class, including static ones, and the class that it extends with its own. */
+function listMethods(owner: Closure): Closure[] {
+  const descriptors = [owner, owner.prototype ?? {}].flatMap((object) => Object.values(Object.getOwnPropertyDescriptors(object)))
+  const parent: unknown = Object.getPrototypeOf(owner)
+  const inherited = isClosure(parent) && parent.prototype !== undefined ? listMethods(parent) : []
+  return [...descriptors.flatMap(({ value, get, set }) => [value, get, set]).filter(isClosure), ...inherited]
+}
+
+function isBuiltInContainer(object: object, owner: unknown): boolean {
+  if (isClosure(object) || isModule(object) || object === globalThis || object === process.env) return false
+  return !isClosure(owner) || ['Object', 'Array', 'Map', 'Set'].includes(owner.name) || types.isTypedArray(object)
+}
+
+function isModule(value: unknown): value is object {
+  if (typeof value !== 'object' || value === null) return false
+  if (types.isProxy(value)) return false
+  return Object.getOwnPropertyDescriptor(value, Symbol.toStringTag)?.value === 'Module' || Object.hasOwn(value, '__esModule')
+}
+
+function isClosure(value: unknown): value is Closure {
+  return typeof value === 'function' && !types.isProxy(value)
+}
