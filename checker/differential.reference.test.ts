@@ -60,9 +60,11 @@ describe('on random models', () => {
   })
 
   it('bfs visits exactly the states that the reference explorer visits', () => {
-    forRandomModels(({ model, reference }) => {
+    forRandomModels(({ model }) => {
       const seen = new Set<string>()
       check(withStateObserver(model, seen), wholeSpace)
+      // Without the model's invariants, no state outside the boundary is stored.
+      const reference = referenceExplore(program(withStateObserver(model, new Set())))
       expect(seen).toEqual(new Set(reference.states.keys()))
     })
   })

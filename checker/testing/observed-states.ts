@@ -8,13 +8,13 @@ import { propertyBuilder } from '../language/properties.ts'
 import type { CompositeSlot, FamilySlot, Slot } from '../language/slots.ts'
 import type { Layout } from '../language/state.ts'
 
-/** Returns the model with its properties replaced by one that adds each state's key to `seen`. */
+/** Returns the model with its properties replaced by one that adds the key of each state inside the boundary to `seen`. */
 export function withStateObserver(model: Model, seen: Set<string>): Model {
   const properties: Model['spec']['properties'] = (_on, c, bug) => {
     const layout = model.spec.state(c, bug)
     return {
       observed: propertyBuilder.always((s) => {
-        seen.add(canonicalKey(valuesOf(layout, s)))
+        if (model.spec.boundary?.(s, c) !== false) seen.add(canonicalKey(valuesOf(layout, s)))
         return true
       }),
     }
