@@ -11,11 +11,13 @@
  * await checkRaces({ setup: () => ({ stock: 2 }), calls: { a: sell, b: sell }, check: (row) => row.stock === 0 })
  * @module
  */
+
 import { requireReplaceable, writeOutputFile } from '../io/output-file.ts'
 import { searchForRaces } from '../races/check-races.ts'
 import type { RaceOperationsOptions, RaceOperationsResult } from '../races/operations/options.ts'
 import type { GivenRaceOptions, RaceCalls, RaceOptions, RaceSearchResult } from '../races/options.ts'
 import type { RaceTimeline } from '../races/report.ts'
+import { throwRedacted } from '../races/secrets.ts'
 import { listCallerFiles } from '../runtime/caller-files.ts'
 
 export { controlled } from '../races/adapters/controlled.ts'
@@ -50,7 +52,7 @@ export function checkRaces<App, Calls extends RaceCalls<App>>(options: RaceOptio
 export async function checkRaces(options: object): Promise<RaceSearchResult> {
   const html = (options as GivenRaceOptions | undefined)?.html
   if (typeof html === 'string') requireReplaceable(html, 'report', `checkRaces: html ${html}`)
-  return searchForRaces(options as GivenRaceOptions, listCallerFiles(checkRaces, 1), saveHtml)
+  return searchForRaces(options as GivenRaceOptions, listCallerFiles(checkRaces, 1), saveHtml).catch(throwRedacted)
 }
 
 /** Loads the report page on demand, since most searches do not need it. */

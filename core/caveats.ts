@@ -42,12 +42,13 @@ function formatCaveats(caveats: Caveats): string[] {
 }
 
 /**
- * Builds the shared members of a result.
+ * Builds the shared members of a result, without secrets.
  * @param verdictLines the start of the summary: the verdict, and how far the check got
  */
 export function summarize(verdictLines: readonly string[], ...sources: readonly Caveats[]): SharedCheckResult {
-  const caveats = mergeCaveats(sources)
-  return Object.assign(caveats, { summary: [...verdictLines.map(visible), ...formatCaveats(caveats)].join('\n  ') })
+  const { untested, warnings } = mergeCaveats(sources)
+  const caveats = { untested: untested.map((text) => redact(text)), warnings: warnings.map((text) => redact(text)) }
+  return Object.assign(caveats, { summary: [...verdictLines.map((line) => visible(redact(line))), ...formatCaveats(caveats)].join('\n  ') })
 }
 
 /** Prints each caveat on a line of the console, since a test that passes shows no message. */

@@ -113,7 +113,8 @@ export async function checkDatabase(target: string, options: DatabaseCheckOption
     throw new UserError('bad-option', reword(problems.join('; ')))
   const warnings = [...result.warnings, ...problems].map(reword)
   if (result.verdict === 'holds') enforceFailOnWarning('checkDatabase', { warnings }, options)
-  return { ...result, ...summarize(describeGuarantees(result).map(reword), { warnings, untested: result.untested }) }
+  const guarantees = result.guarantees.map((one) => (one.note === undefined ? one : { ...one, note: reword(one.note) }))
+  return { ...result, guarantees, ...summarize(describeGuarantees(result).map(reword), { warnings, untested: result.untested }) }
 }
 
 /** The result of the workloads, before the clean-up adds its warnings. */

@@ -3,6 +3,7 @@
 import { inspect, types } from 'node:util'
 import { enforceFailOnWarning, printCaveats, summarize } from '../core/caveats.ts'
 import { badOption } from '../core/errors.ts'
+import { redact } from '../core/redact.ts'
 import { joinWithAnd, plural } from '../core/text/quantities.ts'
 import { clip } from '../core/text/text.ts'
 import { describeHostLimit, probeHost } from '../runtime/host.ts'
@@ -151,7 +152,7 @@ export class SearchCoverage extends RunCaveats {
     oracle: SerialOracle,
   ): Promise<RaceSearchResult> {
     const { faults = {}, accept = [], check, observe, requireExhaustive } = this.#options
-    const uncontrolled = [...this.uncontrolled]
+    const uncontrolled = [...this.uncontrolled].map((io) => redact(io))
     const unused = this.isReplay ? [] : faultKinds.filter((kind) => faults[kind] && !this.#offeredFaults.has(kind))
     const gaps = [
       ...this.listGaps(oracle.unseen),
@@ -180,7 +181,7 @@ export class SearchCoverage extends RunCaveats {
       ...oracle.warnings,
       ...(unusedEntries.length === 0 ? [] : [`These entries of accept match nothing; remove them: ${joinWithAnd(unusedEntries)}.`]),
     ]
-    const notes = [...new Set([...this.notes, ...this.untested, ...warnings, ...oracle.listNotes(false)])]
+    const notes = [...new Set([...this.notes, ...this.untested, ...warnings, ...oracle.listNotes(false)])].map((note) => redact(note))
     const isComplete = gaps.length === 0 && !this.#hasSkippedTimer
     const exhausted = searched.exhausted && isComplete
     if (requireExhaustive && !exhausted)

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { clock } from '../core/clock.ts'
+import { redact } from '../core/redact.ts'
 import { requirePosix } from '../io/posix.ts'
 import type { RunAsUser } from '../io/programs.ts'
 import { ProcessReaper } from '../io/reaper.ts'
@@ -37,6 +38,10 @@ export interface DatabaseServer {
 /** The error for a private server that failed to start or to reach a required state. */
 export class ServerError extends Error {
   override readonly name = 'ServerError'
+
+  constructor(message: string, options?: ErrorOptions) {
+    super(redact(message), options)
+  }
 }
 
 const maxRestartAttempts = 20

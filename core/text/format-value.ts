@@ -1,6 +1,14 @@
 import { inspect } from 'node:util'
+import { redact } from '../redact.ts'
+
+const options = { depth: 4, breakLength: Number.POSITIVE_INFINITY, compact: true, maxArrayLength: 20 }
 
 /** Formats an argument or a result on one line, for reports. */
 export function formatValue(value: unknown): string {
-  return inspect(value, { depth: 4, breakLength: Number.POSITIVE_INFINITY, compact: true, maxArrayLength: 20, maxStringLength: 200 })
+  const text = inspect(value, { ...options, maxStringLength: 200 })
+  if (!text.includes(' more character')) return text
+  // A secret that has been cut would no longer be recognized.
+  const whole = inspect(value, { ...options, maxStringLength: null })
+  const redacted = redact(whole)
+  return redacted === whole ? text : redacted
 }

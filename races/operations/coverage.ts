@@ -3,6 +3,7 @@
 import { enforceFailOnWarning, printCaveats, summarize } from '../../core/caveats.ts'
 import { pick } from '../../core/collections.ts'
 import { badOption, thrownText } from '../../core/errors.ts'
+import { redact } from '../../core/redact.ts'
 import { formatCount, joinWithAnd, plural } from '../../core/text/quantities.ts'
 import { findVacuity, toWarnings } from '../../properties/review/caveat.ts'
 import type { RequestGuard } from '../adapters/http/request-guard.ts'
@@ -103,8 +104,9 @@ export class OperationsCoverage extends RunCaveats {
     const shared = summarize([`${verdict}${exception}, but one may remain.`], { warnings, untested })
     enforceFailOnWarning('checkRaces', shared, this.#plan)
     printCaveats('checkRaces', { warnings: shared.warnings, untested: timeouts })
-    const notes = [...new Set([...this.notes, ...untested, ...warnings])]
-    return { scenarios, schedules, accepted, exhausted: false, uncontrolled: [...this.uncontrolled], notes, ...shared }
+    const notes = [...new Set([...this.notes, ...untested, ...warnings])].map((note) => redact(note))
+    const uncontrolled = [...this.uncontrolled].map((io) => redact(io))
+    return { scenarios, schedules, accepted, exhausted: false, uncontrolled, notes, ...shared }
   }
 
   get #hasReference(): boolean {

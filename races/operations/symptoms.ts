@@ -2,8 +2,10 @@
  * Describes what is wrong with a run in words that do not depend on its particular keys, values and IDs. The words become the name of a
  * finding, which users list in `accept`, so changing them breaks their tests.
  */
+
 import { thrownText } from '../../core/errors.ts'
 import type { Json } from '../../core/json.ts'
+import { redact } from '../../core/redact.ts'
 import { clip } from '../../core/text/text.ts'
 import { elementsOf, errorOf, isJsonObject } from '../oracle/outcome.ts'
 import { isWithinPath } from '../oracle/outcome-pattern.ts'
@@ -119,7 +121,10 @@ function describeResult({ call, outcome }: CallRecord, expected: Json | undefine
 }
 
 function quote(text: string, execution: Execution): string {
-  return `"${clip(generalize(text.trim().split('\n')[0] as string, execution), maxQuotedLength)}"`
+  // The name of a finding must not depend on whether a token is known to be a secret.
+  const redacted = redact(text)
+  const safe = redacted === text ? text : redacted.replace(/<\w+>/g, '*')
+  return `"${clip(generalize(safe.trim().split('\n')[0] as string, execution), maxQuotedLength)}"`
 }
 
 /** Replaces the paths, numbers, tokens and arguments in a text with `*`. */

@@ -2,8 +2,10 @@
  * Ends the process if the code under test loops without yielding to the event loop, as it may once a race has damaged a linked list. No
  * timeout of the test can fire then, so only another thread can name the scenario and save the findings so far.
  */
+
 import { readlinkSync } from 'node:fs'
 import { Worker } from 'node:worker_threads'
+import { redact } from '../../core/redact.ts'
 import { visible } from '../../core/text/text.ts'
 import { script } from './watchdog.embedded.ts'
 import type { WatchdogData } from './watchdog.program.ts'
@@ -16,7 +18,7 @@ export class LoopWatchdog {
   /** Sets the lines that are printed if a step does not end. */
   describe(lines: readonly string[]): void {
     const title = 'checkRaces: an operation is in an endless loop, so the process is ended.'
-    this.#worker?.postMessage(`\n${[title, ...lines].map(visible).join('\n  ')}\n`)
+    this.#worker?.postMessage(redact(`\n${[title, ...lines].map(visible).join('\n  ')}\n`))
   }
 
   /** Watches the rest of the current tick. Call it from a microtask, because `nextTick` then follows all other microtasks. */

@@ -1,5 +1,7 @@
 /** Classifies Redis commands, independently of the client library. */
+
 import { isUtf8 } from 'node:buffer'
+import { redact } from '../../../core/redact.ts'
 
 export type RedisArgument = string | Buffer
 
@@ -147,7 +149,9 @@ const maxArgumentLength = 80
 export function formatRequest({ name, args }: RedisRequest): string {
   if (/^(auth|hello|acl|config|migrate)$/.test(name)) return name.toUpperCase()
   const words = args.map((arg) => {
-    const text = decodeBytes(arg).replace(/\s+/g, ' ').trim()
+    const whole = decodeBytes(arg)
+    // A secret is not recognized once it has been cut or has lost its line breaks.
+    const text = (whole.length > maxArgumentLength ? redact(whole) : whole).replace(/\s+/g, ' ').trim()
     const short = text.length > maxArgumentLength ? `${text.slice(0, maxArgumentLength)}…` : text
     return short === '' || short.includes(' ') ? `"${short}"` : short
   })
