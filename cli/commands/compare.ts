@@ -14,7 +14,7 @@ import { transactions } from '../../models/transactions/transactions.ts'
 import { exitStatus, type Io, type TextOutputOptions } from '../io.ts'
 import { resolveName, suggestForName } from '../loading/resolve-name.ts'
 import { commandText, toPortableCommand } from '../output/command-text.ts'
-import { type OutputFile, redirectForOutputs, saveHtml, validateOutputs } from '../output/files.ts'
+import { isStdout, type OutputFile, redirectForOutputs, saveHtml, validateOutputs } from '../output/files.ts'
 import { formatProductComparison, type ProductReport } from '../output/product-text.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import { modelOptions } from '../output/reproduce.ts'
@@ -57,11 +57,11 @@ async function compare(names: readonly string[], flags: Flags, baseIo: Io): Prom
   const checked = await runComparison(model, json, io)
   const result = applyDisplayLabels(checked, table)
   const formatText = (printing: TextOutputOptions): string =>
-    comparisonText(result, printing) + (html === undefined || html === '-' ? '' : '\n')
+    comparisonText(result, printing) + (html === undefined || isStdout(html) ? '' : '\n')
   const save = async (): Promise<void> => {
     if (html === undefined) return
     const { tableHtml } = await import('../../reports/html/table-page.ts')
-    const command = commandText('compare', names, [['--html', html === '-' ? 'stores.html' : html]])
+    const command = commandText('compare', names, [['--html', isStdout(html) ? 'stores.html' : html]])
     const next = [{ what: 'Generate this page', command }]
     saveHtml(
       tableHtml(result, model, {

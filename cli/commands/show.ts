@@ -17,7 +17,7 @@ import { exitStatus, textOptionsFor, writeData } from '../io.ts'
 import { chooseRecordedModel } from '../loading/load-model.ts'
 import { mapModelPath } from '../loading/specification-name.ts'
 import { commandText } from '../output/command-text.ts'
-import { type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
+import { isStdout, type OutputFile, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
 import { commandLines, commandsAfterShow } from '../output/next-commands.ts'
 import { reproduceCommand } from '../output/reproduce.ts'
 import { integerAtLeast } from '../quantities.ts'
@@ -83,7 +83,7 @@ export const defineShow: Command = (command, io, end) => {
       for (const { form, to } of requested) {
         const options = { command: commandOf(replayed, file, model), next: suggestNextCommands(replayed, file, model, to) }
         saveText(exporters[form](replayed, options), to, io, `--${form}`)
-        if (to !== '-') stdout.write(form === 'html' ? `open ${shellQuote(to)} in a browser\n` : `wrote ${escapeInvisible(to)}\n`)
+        if (!isStdout(to)) stdout.write(form === 'html' ? `open ${shellQuote(to)} in a browser\n` : `wrote ${escapeInvisible(to)}\n`)
       }
       if (requested.length === 0) {
         const next = suggestNextCommands(replayed, file, model, 'report.html').slice(1)

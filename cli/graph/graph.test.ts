@@ -270,30 +270,31 @@ describe('--graph', () => {
   })
 
   it.each([
-    ['a constant', "Data == JsonDeserialize(File)\nASSUME Data[1] = 1\nNext == n' = Data[1]"],
-    ['a step', 'Next == n\' = JsonDeserialize(IF n < 2 THEN File ELSE "")[1]'],
+    ['a constant', "Data == JsonDeserialize(File)\nASSUME Data.schema = 1\nNext == n' = Data.schema"],
+    ['a step', 'Next == n\' = JsonDeserialize(IF n < 2 THEN File ELSE "").schema'],
   ])('does not overwrite a data file that %s reads', async (where, body) => {
     const file = join(cwd, `${where}.json`)
-    writeFileSync(file, '[1]')
+    // A file of another kind would be refused for that reason.
+    const graph = '{"schema":1,"model":"Other","bugs":[],"states":[]}'
+    writeFileSync(file, graph)
     write(
       'Reads.tla',
       `---- MODULE Reads ----\nEXTENDS Json, Naturals\nVARIABLE n\nFile == ${JSON.stringify(file)}\nInit == n = 0\n${body}\n====`,
     )
-    for (const flag of ['--html', '--graph']) {
-      const result = await runCli(['check', 'Reads.tla', flag, file], { cwd })
-      expect(result).toMatchObject({ status: 2, stderr: expect.stringContaining("this would overwrite the model's input") })
-    }
-    expect(readFileSync(file, 'utf8')).toBe('[1]')
+    const result = await runCli(['check', 'Reads.tla', '--graph', file], { cwd })
+    expect(result).toMatchObject({ status: 2, stderr: expect.stringContaining("this would overwrite the model's input") })
+    expect(readFileSync(file, 'utf8')).toBe(graph)
   })
 
   it.each([
     ['an evaluation error', configure('INVARIANT Fails'), {}, 2],
     ['an interruption', configure(), { interruptsAt: [0] }, 130],
   ])('keeps an existing file after %s', async (_, model, options, status) => {
-    write('kept.dot', 'earlier')
+    const earlier = 'digraph {\n  node [shape=box]\n  0 [label="earlier"]\n}\n'
+    write('kept.dot', earlier)
     const result = await runCli(['check', model, '--graph', 'kept.dot'], { cwd, ...options })
     expect(result).toMatchObject({ status, stderr: expect.stringContaining('nothing was written to kept.dot') })
-    expect(read('kept.dot')).toBe('earlier')
+    expect(read('kept.dot')).toBe(earlier)
     expect(readdirSync(cwd).filter((name) => name.endsWith('.tmp'))).toEqual([])
   })
 })

@@ -9,6 +9,7 @@ import { renderLines, type StyledText, span, visible, wrap } from '../../core/te
 import { showTrace } from '../../traces/drawing/show.ts'
 import type { TextOutputOptions } from '../io.ts'
 import { commandText } from '../output/command-text.ts'
+import { isStdout } from '../output/files.ts'
 import { reproduceCommand } from '../output/reproduce.ts'
 import { describeUnusedAction, isPartial, verdictMarks, verdictReason } from '../output/summary.ts'
 import { caveatsText } from '../output/warnings.ts'
@@ -58,7 +59,7 @@ export function sweepText(model: Model, checked: readonly CompletedCheck[], cave
   if (found === null || source === undefined) return summary
   const drawn = showTrace(model, { ...found.trace, part: found.part }, { width, colour })
   const { out } = source.request
-  const replay = out === undefined || out === '-' ? '' : `replay: ${commandText('replay', [out], [])}\n`
+  const replay = out === undefined || isStdout(out) ? '' : `replay: ${commandText('replay', [out], [])}\n`
   return `${summary}\n${drawn}\nreproduce: ${reproduceCommand(source.request)}\n${replay}`
 }
 

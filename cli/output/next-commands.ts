@@ -3,6 +3,7 @@
 import { isWindows, shellQuote } from '../../core/text/shell-quote.ts'
 import type { NextCommand } from '../../reports/html/document.ts'
 import { type CommandOption, commandText } from './command-text.ts'
+import { isStdout } from './files.ts'
 import { type CheckRequest, driverOptions, reproduceCommand } from './reproduce.ts'
 
 interface CheckContext {
@@ -89,7 +90,7 @@ export function commandLines(next: readonly NextCommand[]): string {
   return rows.map(([label, command]) => `${label.padEnd(column)} ${command}\n`).join('')
 }
 
-/** Returns `file`, or `name` if the file is `-`. */
+/** Returns `file`, or `name` if the file is standard output. */
 function fileOr(file: string, name: string): string {
-  return file === '-' ? name : file
+  return isStdout(file) ? name : file
 }

@@ -4,6 +4,7 @@
  * Files are polled by path. Unlike file system events, this also works if an editor replaces a file, if a directory is recreated, and on
  * network and container mounts.
  */
+
 import { spawn } from 'node:child_process'
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { relative, resolve } from 'node:path'
@@ -16,6 +17,7 @@ import { visible } from '../../core/text/text.ts'
 import { exitStatus, type Io } from '../io.ts'
 import { looksLikeFile } from '../loading/default-export.ts'
 import { parseSpecificationName } from '../loading/specification-name.ts'
+import { isStdout } from '../output/files.ts'
 import { type ModelFiles, reportDescriptor, reportModelFiles } from './model-files.ts'
 
 const pollIntervalMs = 150
@@ -32,7 +34,7 @@ export async function watchModel(name: string, command: Commander, io: Io): Prom
     return null
   }
   for (const output of ['out', 'html'])
-    if (command.getOptionValue(output) === '-') throw badOption(`--${output} - cannot be combined with --watch; name a file`)
+    if (isStdout(command.getOptionValue(output))) throw badOption(`--${output} - cannot be combined with --watch; name a file`)
   const file = parseSpecificationName(name)?.path ?? name
   if (!looksLikeFile(file)) throw badOption(`--watch requires a model file, but "${name}" is not a path; give one, or remove --watch`)
   if (!existsSync(resolve(io.cwd, file))) throw new UserError('bad-file', `${file}: file not found; give the path of a model file`)

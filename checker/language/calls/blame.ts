@@ -1,7 +1,9 @@
 /** Adds the name and source location of the responsible model function to errors. */
+
 import { stripVTControlCharacters } from 'node:util'
 import { isUserError, thrownText, UserError } from '../../../core/errors.ts'
 import { throwIfHalted } from '../../../core/halt.ts'
+import { redact } from '../../../core/redact.ts'
 import { kindOf } from '../actions.ts'
 import { runModelCode } from './mistakes.ts'
 import { modelLocation } from './source-location.ts'
@@ -87,6 +89,6 @@ function summarizeException(error: unknown): string {
   if ((error as { code?: unknown } | null | undefined)?.code !== 'ERR_ASSERTION') return message.split('\n')[0] as string
   // `assert(x)` quotes the file at the position in the compiled code, which is another expression in a TypeScript file.
   if (/^The expression evaluated to a falsy value|^\S+ == true$/.test(message)) return 'assertion failed'
-  const joined = stripVTControlCharacters(message).replace(/\s+/g, ' ').trim()
+  const joined = redact(stripVTControlCharacters(message)).replace(/\s+/g, ' ').trim()
   return joined.length > maxAssertionLength ? `${joined.slice(0, maxAssertionLength)}…` : joined
 }

@@ -2,10 +2,12 @@
  * Decodes a stream of bytes into a sliding window of unread text, and tracks lines and columns. Memory use is bounded by the largest
  * element that a parser needs at once, not by the size of the file.
  */
+
 import { getHeapStatistics } from 'node:v8'
 import type { BudgetLimits } from '../../../core/budget.ts'
 import { clock } from '../../../core/clock.ts'
 import { HistoryError } from '../../../core/history-error.ts'
+import { redact } from '../../../core/redact.ts'
 import { TextFileDecoder } from '../../../io/text-file.ts'
 import type { HistoryErrorCode } from '../../../properties/index.ts'
 import { elementsMax, ReadLimitReached, valueLengthMax } from './read-limits.ts'
@@ -270,7 +272,7 @@ export class TextSource {
 
 /** Prepares text for an error message: on one line, and at most 40 characters long. */
 export function quoted(text: string): string {
-  const line = text.replace(/[\p{Cc}\s]+/gu, ' ')
+  const line = (text.length > 40 ? redact(text) : text).replace(/[\p{Cc}\s]+/gu, ' ')
   return line.length <= 40 ? line : `${line.slice(0, 39)}…`
 }
 
