@@ -1,5 +1,6 @@
 /** Determines how much live data the JavaScript heap can hold. */
-import { env, execArgv } from 'node:process'
+import { totalmem } from 'node:os'
+import { constrainedMemory, env, execArgv } from 'node:process'
 import { getHeapStatistics } from 'node:v8'
 import { resourceLimits } from 'node:worker_threads'
 
@@ -16,15 +17,19 @@ const defaultYoungMax = { share: 0.1, bytes: 192 * mebibyte }
  * V8 reports only the sum of both generations, so the capacity is derived from Node's flags. Without flags, it may be up to a tenth too low.
  * @param heapBytes the limit of both generations together
  * @param flags the flags of the process, of which later ones take precedence
+ * @param memoryBytes the memory of the machine or container, to which a percentage refers
  */
 export function findHeapCapacity(
   heapBytes: number = getHeapStatistics().heap_size_limit,
   flags: string = [env['NODE_OPTIONS'], ...execArgv].join(' '),
+  memoryBytes: number = Math.min(totalmem(), constrainedMemory() || Number.POSITIVE_INFINITY),
 ): number {
-  const oldBytes = readSizeFlag(flags, 'max-old-space-size')
+  const percentage = readFlag(flags, 'max-old-space-size-percentage')
+  const oldBytes =
+    (percentage > 0 ? Math.floor((percentage / 100) * (memoryBytes / mebibyte)) : readFlag(flags, 'max-old-space-size')) * mebibyte
   // A program may have changed NODE_OPTIONS for its children.
   if (oldBytes > 0 && oldBytes < heapBytes) return oldBytes
-  const semiSpaceBytes = readSizeFlag(flags, 'max-semi-space-size')
+  const semiSpaceBytes = readFlag(flags, 'max-semi-space-size') * mebibyte
   // The young generation has the size of three semi-spaces, each rounded up to a power of two.
   const youngBytes =
     semiSpaceBytes > 0 ? 3 * 2 ** Math.ceil(Math.log2(semiSpaceBytes)) : (resourceLimits.maxYoungGenerationSizeMb ?? 0) * mebibyte
@@ -32,8 +37,8 @@ export function findHeapCapacity(
   return heapBytes - Math.min(defaultYoungMax.share * heapBytes, defaultYoungMax.bytes)
 }
 
-/** Returns the value of a V8 flag in bytes, or 0 if it is not set. */
-function readSizeFlag(flags: string, name: string): number {
-  const matches = [...flags.replaceAll('_', '-').matchAll(new RegExp(`--${name}="?(\\d+)`, 'g'))]
-  return Number(matches.at(-1)?.[1] ?? 0) * mebibyte
+/** Returns the value of a numeric flag, or 0 if it is not set. */
+function readFlag(flags: string, name: string): number {
+  const matches = [...flags.replaceAll('_', '-').matchAll(new RegExp(`--${name}(?:=| +)"?([\\d.]+)`, 'g'))]
+  return Number(matches.at(-1)?.[1] ?? 0)
 }
