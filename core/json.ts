@@ -85,11 +85,12 @@ function withSortedKeys(value: Record<string, unknown>): Record<string, unknown>
   return Object.fromEntries(names.sort().map((name) => [name, value[name]]))
 }
 
-function freezeDeep(value: object, key: string): void {
+/** Freezes the members first, so that each key is built from their cached ones. */
+function freezeDeep(value: object, key?: string): void {
   if (keyCache.has(value)) return
   for (const member of Object.values(value)) {
-    if (typeof member === 'object' && member !== null) freezeDeep(member, canonicalKey(member))
+    if (typeof member === 'object' && member !== null) freezeDeep(member)
   }
   Object.freeze(value)
-  keyCache.set(value, key)
+  keyCache.set(value, key ?? canonicalKey(value))
 }

@@ -28,9 +28,9 @@ interface InternedOperation extends EngineOperation {
 
 type FamilyInterner = CollectionInterner | DecodedInterner | TermInterner
 
-function createInterner(slot: FlatSlot['slot'], terms: TermTable, elements: PlainInterner): FamilyInterner {
+function createInterner(slot: FlatSlot['slot'], name: string, terms: TermTable, elements: PlainInterner): FamilyInterner {
   if (slot.codec !== undefined) return new DecodedInterner(slot.codec, terms)
-  return slot.kind === 'accumulator' && isCollection(slot.type) ? new CollectionInterner(elements) : new TermInterner(terms)
+  return slot.kind === 'accumulator' && isCollection(slot.type) ? new CollectionInterner(elements) : new TermInterner(terms, name)
 }
 
 /**
@@ -76,7 +76,7 @@ export class SlotValues implements TrackedValues, ValueIds {
     this.#origins = this.families.map(() => [])
     const firstMembers = this.families.map((_, family) => (slots[this.familyOf.indexOf(family)] as FlatSlot).slot)
     this.#kinds = firstMembers.map((slot) => (slot.kind === 'accumulator' ? slot.type : null))
-    this.#values = firstMembers.map((slot) => createInterner(slot, this.terms, this.#arguments))
+    this.#values = firstMembers.map((slot, family) => createInterner(slot, this.families[family] as string, this.terms, this.#arguments))
     this.decodedValues = slots.map((_, slot) => {
       const interner = this.#internerOf(slot)
       return interner instanceof DecodedInterner ? interner.values : []

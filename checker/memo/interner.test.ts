@@ -73,7 +73,7 @@ it('gives decoded values dense IDs, and encodes them again', () => {
 
 it('gives a value of a cell the same ID as data, as a term, by derivation and by a patch', () => {
   const terms = new TermTable()
-  const interner = new TermInterner(terms)
+  const interner = new TermInterner(terms, 'slot')
   expect([interner.idOf({ a: 1 }), interner.idOf({ a: 2 }), interner.idOfDerived({ b: [3] }, 0, 'n'), interner.size]).toEqual([0, 1, 2, 3])
   const patch = new TermPatch(terms, [{ path: ['a'], set: terms.of(2) }])
   expect([interner.idOfTerm(terms.of({ a: 2 })), interner.idOfDerived({ a: 2 }, 0, 'n'), interner.patched(0, patch)]).toEqual([1, 1, 1])

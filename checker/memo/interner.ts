@@ -1,7 +1,9 @@
 /** Interners that map plain data to dense integer IDs. They accept the proxies that model functions return. */
 import { Interner } from '../../core/interner.ts'
 import { canonicalKey, frozen, type Json, type Reveal, revealed } from '../../core/json.ts'
+import { tags } from '../../core/value-tags.ts'
 import type { SlotCodec } from '../language/codecs.ts'
+import { createDepthError, depthMax, requireShallow } from '../values/depth.ts'
 import { noTerm, type TermTable } from '../values/terms.ts'
 import type { TermPatch } from './patches.ts'
 
@@ -26,6 +28,7 @@ export class PlainInterner extends Interner<Json> {
     // Most values are already interned, and freezing is slower than a lookup.
     const known = this.idForKey(key)
     if (known !== undefined) return known
+    requireShallow(data as Json, key, path)
     const id = this.add(key, frozen(data, key))
     if (typeof data === 'object') this.#idsOfObjects.set(data, id)
     return id
@@ -107,10 +110,13 @@ export class DecodedInterner {
 /** Interns the values of cells and monitors as terms, so that parts of them can be read and patched without building objects. */
 export class TermInterner {
   readonly #terms: TermTable
+  readonly #name: string
   readonly #ids: Interner<number> = new Interner((term) => term)
 
-  constructor(terms: TermTable) {
+  /** @param name the name of the slots whose values these are, for errors */
+  constructor(terms: TermTable, name: string) {
     this.#terms = terms
+    this.#name = name
   }
 
   get size(): number {
@@ -122,13 +128,13 @@ export class TermInterner {
    * @throws UserError `not-plain-data`, naming `path` and the offending member
    */
   idOf(value: unknown, path?: string, reveal?: Reveal): number {
-    return this.#ids.id(this.#terms.of(value, path, reveal))
+    return this.#idOfShallow(this.#terms.of(value, path, reveal))
   }
 
   /** Like `idOf`, but faster for a value that was derived from the one with the ID `origin`. */
   idOfDerived(value: unknown, origin: number, path: string): number {
     const term = this.#terms.ofSimilar(value, this.termOf(origin))
-    return term === noTerm ? this.idOf(value, path) : this.#ids.id(term)
+    return term === noTerm ? this.idOf(value, path) : this.#idOfShallow(term)
   }
 
   idOfTerm(term: number): number {
@@ -137,7 +143,7 @@ export class TermInterner {
 
   /** Returns the ID of a value after a patch. */
   patched(id: number, patch: TermPatch): number {
-    return this.#ids.id(patch.apply(this.termOf(id)))
+    return this.#idOfShallow(patch.apply(this.termOf(id)))
   }
 
   termOf(id: number): number {
@@ -146,5 +152,12 @@ export class TermInterner {
 
   value(id: number): Json {
     return this.#terms.value(this.termOf(id))
+  }
+
+  /** Refuses a value that is too deep for the code that recurses into it. The encoder has limited the depth of an encoded one. */
+  #idOfShallow(term: number): number {
+    const terms = this.#terms
+    if (terms.depthOf(term) > depthMax && terms.member(term, terms.key(tags.cell)) === noTerm) throw createDepthError(this.#name)
+    return this.#ids.id(term)
   }
 }

@@ -6,10 +6,12 @@
  * An object that the decoder did not create is foreign. It is either new or a module constant, and nothing in it tells which. The caller
  * therefore runs the model function again. Objects that both runs store are constants.
  */
+
 import { UserError } from '../../core/errors.ts'
 import { arrayHole, stateRoot } from '../../core/value-tags.ts'
 import { isReference } from './classes.ts'
 import type { GraphDecoder } from './decoder.ts'
+import { depthMax } from './depth.ts'
 import type { FormTable, ObjectForm } from './forms.ts'
 import { inspectValue, reject } from './inspection.ts'
 import type { Anchor, ValuePath } from './paths.ts'
@@ -20,9 +22,6 @@ export interface FieldValue {
   readonly name: string
   readonly value: unknown
 }
-
-/** The maximum nesting depth of a value. It keeps the recursion of every consumer of states well within the stack. */
-export const depthMax = 500
 
 /** The first occurrence of an object. */
 interface Occurrence {

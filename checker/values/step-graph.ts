@@ -7,7 +7,7 @@
  */
 import { stateRoot } from '../../core/value-tags.ts'
 import { rootNode } from './copy-nodes.ts'
-import { depthMax } from './encoder.ts'
+import { depthMax } from './depth.ts'
 import type { FormTable, ObjectForm } from './forms.ts'
 import { buildList, ObjectShape } from './shapes.ts'
 

@@ -36,7 +36,7 @@ interface DecodeCache {
 
 export class TermTable {
   // A list is a header of 2 * length + 1, followed by its elements. A record is a header of 2 * the number of words that follow, and then
-  // pairs of name and member, sorted by name.
+  // pairs of name and member, sorted by name. The word before a header is the term's depth.
   #words: Int32Array = new Int32Array(1024)
   #end = 1
   /** An open-addressing hash table of pairs of hash and term. */
@@ -126,6 +126,11 @@ export class TermTable {
 
   isList(term: number): boolean {
     return term > 0 && ((this.#words[term] as number) & 1) === 1
+  }
+
+  /** Returns the number of levels of lists and records in a term, which is 0 for a primitive. */
+  depthOf(term: number): number {
+    return term > 0 ? (this.#words[term - 1] as number) : 0
   }
 
   /** Returns the number of elements of a list. */
@@ -345,11 +350,16 @@ export class TermTable {
       while (at < end && words[term + 1 + at - from] === array[at]) at++
       if (at === end) return term
     }
-    const term = this.#end
-    this.#end += 1 + end - from
+    const term = this.#end + 1
+    this.#end = term + 1 + end - from
     if (this.#end > words.length) this.#words = extended(words, 2 * this.#end)
     this.#words[term] = head
-    for (let at = from; at < end; at++) this.#words[term + 1 + at - from] = array[at] as number
+    let depth = 0
+    for (let at = from; at < end; at++) {
+      this.#words[term + 1 + at - from] = array[at] as number
+      depth = Math.max(depth, this.depthOf(array[at] as number))
+    }
+    this.#words[term - 1] = depth + 1
     index[place] = hash
     index[place + 1] = term
     if (2 * ++this.#count > loadMax * index.length) this.#growIndex()

@@ -13,6 +13,9 @@ export interface ValueChange {
   readonly after?: Json
 }
 
+/** A value at a longer path is shown whole. No diagram has room for such a path, and each level compares everything below it again. */
+export const maxPathLength = 120
+
 /** Returns the changes from `before` to `after` in key order, with paths prefixed by `path`. Ignores which objects are shared. */
 export function diff(before: Json, after: Json, path: string): ValueChange[] {
   return diffValues(removeAliases(before), removeAliases(after), path)
@@ -20,6 +23,7 @@ export function diff(before: Json, after: Json, path: string): ValueChange[] {
 
 function diffValues(before: Json, after: Json, path: string): ValueChange[] {
   if (looksEqual(before, after)) return []
+  if (path.length > maxPathLength) return [{ path, before, after }]
   if (Array.isArray(before) && Array.isArray(after)) return diffArrays(before, after, path)
   if (isTagged(before) || isTagged(after)) return diffTagged(before, after, path)
   if (isRecord(before) && isRecord(after)) return diffRecords(before, after, path)

@@ -2,7 +2,7 @@
 import type { Json } from '../../core/json.ts'
 import { visible } from '../../core/text/text.ts'
 import { alignSequences } from './alignment.ts'
-import { diff, type ValueChange } from './diff.ts'
+import { diff, maxPathLength, type ValueChange } from './diff.ts'
 
 /** The length of the longest value that is shown whole, which is then easier to read than its changed parts. */
 const maxWholeLength = 48
@@ -21,6 +21,7 @@ function diffTexts(before: string | undefined, after: string | undefined, path: 
   if (before === after) return []
   const whole = [{ path, ...(before !== undefined && { before: toJson(before) }), ...(after !== undefined && { after: toJson(after) }) }]
   if (before === undefined || after === undefined || Math.max(before.length, after.length) <= maxWholeLength) return whole
+  if (path.length > maxPathLength) return whole
   const [was, is] = [parseCompound(before), parseCompound(after)]
   if (was === null || is === null) return whole
   if (was.kind === 'set' && is.kind === 'set') {
