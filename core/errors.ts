@@ -59,3 +59,7 @@ export const badModel = (message: string): UserError => new UserError('bad-model
 export function badArgument(message: string, errorClass: new (message: string) => Error = TypeError): Error {
   return Object.assign(new errorClass(message), { code: 'bad-argument' })
 }
+
+export function isStackOverflow(error: unknown): boolean {
+  return error instanceof RangeError && error.message.includes('call stack')
+}

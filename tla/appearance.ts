@@ -118,7 +118,14 @@ function listUnitLiterals(unit: Unit): string[] {
 }
 
 /** Lists the string literals in an expression. Like TLC, it visits the bound sets of `{e : x \in S}` before `e`. */
-function listLiterals(e: Expression): string[] {
-  if (e.kind === 'literal') return typeof e.value === 'string' ? [e.value] : []
-  return [...(e.kind === 'let' ? e.definitions.flatMap(listUnitLiterals) : []), ...childrenOf(e).flatMap(listLiterals)]
+function listLiterals(whole: Expression): string[] {
+  const literals: string[] = []
+  // A chain of operators may be too deep for a recursion.
+  for (const pending = [whole]; pending.length > 0; ) {
+    const e = pending.pop() as Expression
+    if (e.kind === 'literal' && typeof e.value === 'string') literals.push(e.value)
+    if (e.kind === 'let') for (const literal of e.definitions.flatMap(listUnitLiterals)) literals.push(literal)
+    for (const child of childrenOf(e).reverse()) pending.push(child)
+  }
+  return literals
 }

@@ -6,7 +6,7 @@ import { decodeText } from '../io/text-file.ts'
 import { parseAlgorithm } from './pluscal/parser.ts'
 import { findAlgorithm } from './pluscal/source.ts'
 import { parseEmbeddedModule, parseModule } from './syntax/parser.ts'
-import type { Module, Unit } from './syntax/tree.ts'
+import { type Module, type Unit, walkTree } from './syntax/tree.ts'
 
 /** Returns the default configuration file of a specification: `Spec.cfg` for `Spec.tla`. */
 export function defaultConfigPath(path: string): string {
@@ -52,16 +52,15 @@ export function specificationFiles(
 }
 
 function importedModules(file: string): readonly string[] {
-  const within = (node: unknown): string[] => {
-    if (typeof node !== 'object' || node === null) return []
-    const part = node as Unit | Module
-    const own = 'extends' in part ? part.extends.map(({ name }) => name) : part.kind === 'instance' ? [part.module] : []
-    return [...own, ...Object.values(node).flatMap(within)]
-  }
+  const within = (tree: object): string[] =>
+    [...walkTree(tree)].flatMap((node) => {
+      const part = node as Unit | Module
+      return 'extends' in part ? part.extends.map(({ name }) => name) : part.kind === 'instance' ? [part.module] : []
+    })
   return ignoreUserError(() => {
     const text = readText(file)
     const [, ...others] = text.matchAll(/-{4,}[ \t]*MODULE[ \t]+(\w+)/g)
-    const embedded = others.flatMap(([, name = '']) => ignoreUserError(() => within(parseEmbeddedModule(text, basename(file), name))))
+    const embedded = others.flatMap(([, name = '']) => ignoreUserError(() => within(parseEmbeddedModule(text, basename(file), name) ?? {})))
     const source = findAlgorithm(text, basename(file))
     const inAlgorithm = source === null ? [] : ignoreUserError(() => within(parseAlgorithm(source)))
     return [...within(parseModule(text, basename(file))), ...embedded, ...inAlgorithm]

@@ -17,8 +17,9 @@ import { createDefaultConfiguration } from './default-configuration.ts'
 import { defaultConfigPath, findModule, listModuleDirectories, readText } from './files.ts'
 import { modelOf } from './model.ts'
 import { AlgorithmLoader } from './pluscal/module.ts'
-import { findAlgorithm } from './pluscal/source.ts'
+import { findAlgorithm, placeAt } from './pluscal/source.ts'
 import type { ModuleFile } from './resolve/modules.ts'
+import { refuseOverflow } from './semantics/code.ts'
 import { parseConfiguration, type TlcConfiguration } from './syntax/configuration.ts'
 import { extractConfiguration, parseModule } from './syntax/parser.ts'
 import type { Module } from './syntax/tree.ts'
@@ -57,7 +58,9 @@ export function loadTla(path: string, options: TlaOptions = {}): Model {
     if (algorithm === null) return { text, file }
     // A module is parsed again for each assignment of constants.
     const translate = (module: Module): Module =>
-      getOrMake(translated, `${location} ${module.name}`, () => algorithms.includeTranslation(algorithm, location, module))
+      getOrMake(translated, `${location} ${module.name}`, () =>
+        refuseOverflow(placeAt(algorithm, algorithm.algorithm.from), () => algorithms.includeTranslation(algorithm, location, module)),
+      )
     return { text, file, translate, printTranslated: () => algorithms.translatedTexts.get(location)?.() ?? text }
   }
   const read = (name: string): ModuleFile | null => {

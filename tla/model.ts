@@ -16,6 +16,7 @@ import type {
 import { assumptionsProperty } from '../checker/internal.ts'
 import { memoize } from '../core/collections.ts'
 import { UserError } from '../core/errors.ts'
+import { getOrMake } from '../core/get-or-make.ts'
 import { sameJson } from '../core/json.ts'
 import { Diagnostics } from './diagnostics.ts'
 import { createDirectEvaluator } from './direct.ts'
@@ -24,6 +25,7 @@ import { resolveProgram, type SpecificationSource } from './resolve/program.ts'
 import { needsWalkState } from './runtime/evaluation-mode.ts'
 import { positionsOf } from './runtime/postconditions.ts'
 import { finalChecksOf, type TlaModelSpec, withRuntime } from './runtime/with-runtime.ts'
+import { refuseOverflow } from './semantics/code.ts'
 import type { TemporalClaim } from './semantics/formulas.ts'
 import type { Cells } from './semantics/store.ts'
 import { Specification, type TlaSettings } from './specification.ts'
@@ -58,11 +60,8 @@ export function modelOf(source: SpecificationSource, configuration: TlcConfigura
   const processesAt = memoize((specification: Specification) => new Processes(specification))
   const at = memoize((c: object): Specification => {
     const key = JSON.stringify(c)
-    const found =
-      specifications.get(key) ??
-      new Specification(source, withConstants(configuration, c as Readonly<Record<string, ConstantOverride>>), settings)
-    specifications.set(key, found)
-    return found
+    const configured = (): TlcConfiguration => withConstants(configuration, c as Readonly<Record<string, ConstantOverride>>)
+    return getOrMake(specifications, key, () => refuseOverflow(module.place, () => new Specification(source, configured(), settings)))
   })
   const boundaryAt = memoize((specification: Specification) => specification.boundary)
   let alphabetical: Model | undefined

@@ -131,8 +131,9 @@ export class ExpressionGenerator {
   }
 
   /** Returns the scope of an operator's body. */
-  bindArguments({ parameters, scope }: Operator, args: readonly Binding[]): Scope {
-    if (args.length !== parameters.length) throw new UnsupportedConstruct()
+  bindArguments(operator: Operator, args: readonly Binding[]): Scope {
+    const { parameters, scope } = operator
+    if (args.length !== parameters.length || this.#compiler.inlining.isTooLargeToGenerate(operator)) throw new UnsupportedConstruct()
     return scope.with(parameters.map(({ name }, i) => [name, args[i] as Binding]))
   }
 

@@ -33,7 +33,8 @@ export function parseAlgorithm({ text, file, algorithm }: AlgorithmSource): Algo
     // In TLA+ these are infix operators. As words, they end an expression.
     return token.kind === 'symbol' && [':=', '||'].includes(token.text) ? { ...token, kind: 'word' } : token
   })
-  return new AlgorithmParser(text, tokens).algorithm()
+  const parser = new AlgorithmParser(text, tokens)
+  return parser.parse(() => parser.algorithm())
 }
 
 class AlgorithmParser extends ModuleParser {

@@ -6,6 +6,7 @@ import { UserError } from '../../core/errors.ts'
 import { encodingOf } from '../../io/text-file.ts'
 import { writeFileAtomically } from '../../io/whole-file.ts'
 import { readText } from '../files.ts'
+import { refuseOverflow } from '../semantics/code.ts'
 import { parseEmbeddedModule, parseModule } from '../syntax/parser.ts'
 import { listDifferences } from './compare.ts'
 import { parseAlgorithm } from './parser.ts'
@@ -26,7 +27,7 @@ export function writeTranslation(path: string): boolean {
   const source = findAlgorithm(readText(path), basename(path))
   if (source === null)
     throw new UserError('bad-file', `${path}: no PlusCal algorithm found; one begins with --algorithm Name, in a comment`)
-  const { start, count, lines } = createTranslationEdit(source)
+  const { start, count, lines } = refuseOverflow(placeAt(source, source.algorithm.from), () => createTranslationEdit(source))
   const bytes = readFileSync(path)
   const encoding = encodingOf(bytes)
   const oldLines = new TextDecoder(encoding, { ignoreBOM: true }).decode(bytes).split(/(?<=\n|\r(?!\n))/)

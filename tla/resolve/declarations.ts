@@ -84,6 +84,8 @@ export class SymbolTable {
   /** The definitions inside LETs. */
   readonly locals: Map<string, GlobalDefinition> = new Map()
   readonly sources: Map<string, DefinitionSource> = new Map()
+  /** The references through instances that the configuration replaces, such as `I!Limit`. */
+  readonly replacedMembers: Set<string> = new Set()
   readonly #counts: Map<string, number> = new Map()
 
   constructor(diagnostics: Diagnostics) {

@@ -4,7 +4,8 @@
  * What SANY rejects is passed to `Diagnostics.tolerate`, and the result is still a valid tree: a name that cannot be resolved becomes a
  * reference to a `missing` definition, which is an error only if it is compiled.
  */
-import { failure } from '../semantics/code.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
+import { failure, locateOverflow } from '../semantics/code.ts'
 import { temporalInfixOperators } from '../syntax/lexicon.ts'
 import { placeText } from '../syntax/tokens.ts'
 import {
@@ -20,6 +21,7 @@ import {
   type SourcePlace,
   sourceName,
 } from '../syntax/tree.ts'
+import { balanceChain } from './chains.ts'
 import { Block, type Declaration, type Label, type SymbolTable } from './declarations.ts'
 import { defineSelection } from './selectors.ts'
 
@@ -49,6 +51,8 @@ interface Callee {
 
 export abstract class ExpressionResolver {
   readonly symbols: SymbolTable
+  /** The results of `defineMember`, by the identifier of the first instance and the names that follow it. */
+  readonly #members: Map<string, Declaration> = new Map()
 
   constructor(symbols: SymbolTable) {
     this.symbols = symbols
@@ -61,6 +65,14 @@ export abstract class ExpressionResolver {
   abstract deferName(name: string, place: SourcePlace, block: Block, advice?: string): Declaration
 
   expression(e: Expression, context: ExpressionContext): Expression {
+    try {
+      return this.#expression(balanceChain(e, context.block), context)
+    } catch (error) {
+      throw locateOverflow(error, e.place)
+    }
+  }
+
+  #expression(e: Expression, context: ExpressionContext): Expression {
     const { place } = e
     const inBlock = (block: Block, body: Expression): Expression =>
       this.expression(body, { ...context, block, bound: [...context.bound, ...block.names.keys()] })
@@ -223,11 +235,12 @@ export abstract class ExpressionResolver {
       return context.isInExcept ? e : nameExpression(place, this.missing(name, place, '@ is allowed only in the new value of an EXCEPT').id)
     if (temporalInfixOperators.has(name) && e.args.length > 0) return mapChildren(e, (child) => this.expression(child, context))
     const written = [...e.path, e]
-    const callee = this.#callee(written, place, context.block)
+    const title = written.map((step) => step.name).join('!')
+    const member = this.symbols.replacedMembers.has(title) ? this.defineMember(title, place, context.block) : undefined
+    const callee = member === undefined ? this.#callee(written, place, context.block) : { steps: [member], isSelection: false }
     const given = written.flatMap(({ args }) => args)
     const arities = callee.steps.flatMap((step) => step.arities ?? [])
     const isKnown = callee.steps.every((step) => step.arities !== null)
-    const title = written.map((step) => step.name).join('!')
     if (arity === 0 || given.length > 0) {
       if (isKnown && given.length !== arities.length)
         diagnostics.tolerate(place, `${title} takes ${countArguments(arities.length)}, not ${given.length}`)
@@ -243,6 +256,27 @@ export abstract class ExpressionResolver {
     const parameters = arities.map((own) => ({ name: this.symbols.newId('(operand)'), arity: own }))
     const args = parameters.map((parameter) => nameExpression(place, parameter.name))
     return { place, kind: 'lambda', parameters, body: attachArguments(e, callee, args) }
+  }
+
+  /**
+   * Gives a reference such as `I!Op` a definition of its own, which the configuration can replace. Its parameters are those of the instances
+   * and then those of `Op`. Returns `undefined` unless the name leads from an instance at module level to a definition.
+   */
+  defineMember(title: string, place: SourcePlace, block: Block): Declaration | undefined {
+    const [first = '', ...rest] = title.split('!')
+    const instance = block.lookup(first)
+    if (instance === undefined || !this.symbols.globals.has(instance.id) || findMember(instance, rest) === undefined) return undefined
+    return getOrMake(this.#members, [instance.id, ...rest].join('!'), () => {
+      const written = [first, ...rest].map((name) => ({ name, args: [] }))
+      const callee = this.#callee(written, place, block)
+      const arities = callee.steps.flatMap((step) => step.arities ?? [])
+      const parameters = arities.map((arity) => ({ name: this.symbols.newId('(operand)'), arity }))
+      const args = parameters.map(({ name }) => nameExpression(place, name))
+      const id = this.symbols.newId(title)
+      const body = attachArguments(nameExpression(place, id), callee, args)
+      this.symbols.globals.set(id, { kind: 'operator', name: id, place, parameters, body, text: title })
+      return { kind: 'definition', id, arities, place, home: block.module, source: null }
+    })
   }
 
   /** Follows `A!B!C` through instances, and then through subexpression selectors. */
@@ -293,6 +327,15 @@ function foldNegation(e: NameExpression): Expression {
   return e.name === '-.' && operand?.kind === 'literal' && typeof operand.value === 'number'
     ? { ...operand, place: e.place, value: 0 - operand.value }
     : e
+}
+
+/** Follows names through instances, and returns the definition at which they end, if there is one. */
+export function findMember(start: Declaration | undefined, names: readonly string[]): Declaration | undefined {
+  const declaration = start && originalOf(start)
+  const [name, ...rest] = names
+  if (name === undefined) return declaration?.kind === 'definition' || declaration?.kind === 'builtin' ? declaration : undefined
+  if (declaration?.kind !== 'instance' || !declaration.module.exported.has(name)) return undefined
+  return findMember(declaration.module.names.get(name), rest)
 }
 
 export function originalOf(declaration: Declaration): Declaration {

@@ -2,7 +2,7 @@
  * Applies the CONSTANT statements of a configuration. Each replaces one declaration, whichever names refer to it.
  *
  * As in TLC, `Op <- Other` affects references to `Op` itself, also those inside of an instance, but `Instance!Op` still means the original
- * definition. `Op <- [Module] Other` replaces the definition, and so affects both.
+ * definition. `Instance!Op <- Other` affects only references of that form. `Op <- [Module] Other` replaces the definition, and so affects both.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { nearest, suggest } from '../../core/names.ts'
@@ -11,8 +11,8 @@ import { failure } from '../semantics/code.ts'
 import type { ConfiguredConstant, ConfiguredValue } from '../syntax/configuration.ts'
 import { contains, type Expression, nameExpression, type SourcePlace, sourceName } from '../syntax/tree.ts'
 import { functionOf, ModelValue, sequence, type TlaValue } from '../values/value.ts'
-import type { Declaration, GlobalDefinition, ResolvedModule } from './declarations.ts'
-import { countArguments, originalOf } from './expressions.ts'
+import { Block, type Declaration, type GlobalDefinition, type ResolvedModule } from './declarations.ts'
+import { countArguments, findMember, originalOf } from './expressions.ts'
 import type { ModuleResolver } from './modules.ts'
 
 /** Returns the replacements that do not affect references through an instance, by identifier. The others are applied in place. */
@@ -57,7 +57,8 @@ export function applyOverrides(
 /** Returns the declaration that a statement without `[Module]` replaces, or null if it has no effect. */
 function findInRoot(resolver: ModuleResolver, root: ResolvedModule, { name, place, value }: ConfiguredConstant): Declaration | null {
   const { diagnostics } = resolver.symbols
-  const declaration = root.names.get(name)
+  const declaration =
+    root.names.get(name) ?? (name.includes('!') ? resolver.defineMember(name, place, new Block(null, root, root.names)) : undefined)
   if (declaration?.kind === 'variable')
     throw failure(place, `the configuration assigns a value to ${name}, which is a variable; assign it in the initial predicate`)
   if (declaration?.kind === 'instance')
@@ -90,7 +91,8 @@ function findInModule(
 ): Declaration | null {
   const loaded = [...resolver.modules.values()].flatMap((one) => (one === null ? [] : [one, ...one.submodules.values()]))
   const module = loaded.find((one) => one.name === moduleName)
-  const declaration = module?.names.get(name)
+  const [first = '', ...rest] = name.split('!')
+  const declaration = module?.names.get(name) ?? findMember(module?.names.get(first), rest)
   if (declaration !== undefined && !module?.parameters.has(declaration)) return declaration
   const builtin = resolver.findBuiltin(name)
   if (builtin !== null && (module !== undefined || builtinModules.has(moduleName))) {
@@ -181,6 +183,11 @@ export function findNamed(resolver: ModuleResolver, root: ResolvedModule, name: 
   return declaration
 }
 
+/** Returns the names of a module's own declarations, and of the definitions of its instances. */
 function definedNames({ names }: ResolvedModule): string[] {
-  return [...names].flatMap(([name, { kind }]) => (kind === 'builtin' ? [] : [name]))
+  return [...names].flatMap(([name, declaration]) => {
+    if (declaration.kind !== 'instance') return declaration.kind === 'builtin' ? [] : [name]
+    const members = [...declaration.module.names].filter(([, { kind }]) => kind === 'definition')
+    return [name, ...members.map(([member]) => `${name}!${member}`)]
+  })
 }

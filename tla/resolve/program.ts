@@ -34,6 +34,8 @@ const unknownPlace: SourcePlace = { module: 'the configuration', line: 0, column
 
 export function resolveProgram(source: SpecificationSource, configuration: TlcConfiguration, diagnostics: Diagnostics): ResolvedProgram {
   const resolver = new ModuleResolver(source, source.read, diagnostics)
+  for (const { name, value } of configuration.constants)
+    if (name.includes('!') && value.module === null) resolver.symbols.replacedMembers.add(name)
   const root = resolver.resolveRoot(source.module)
   const { globals } = resolver.symbols
   const replacements = applyOverrides(resolver, root, configuration.constants)

@@ -58,6 +58,8 @@ export class ActionCompiler {
   #uncountedAssignments = 0
   /** The function definitions whose bodies are being compiled as actions. */
   readonly #applying: Set<Binding> = new Set()
+  /** Whether the last inlined call of each operator had a choice point, and an assignment. */
+  readonly #callCounts: WeakMap<Operator, { readonly chooses: boolean; readonly assigns: boolean }> = new WeakMap()
   readonly #unchangedRuns: WeakMap<Continuation, UnchangedRun> = new WeakMap()
 
   constructor(compiler: Compiler) {
@@ -82,6 +84,7 @@ export class ActionCompiler {
   #branch(e: Expression, scope: Scope, mode: Mode, then: Continuation): Continuation {
     const compiler = this.#compiler
     const { place } = e
+    compiler.inlining.countExpression()
     switch (e.kind) {
       case 'and':
         return e.parts.reduceRight<Continuation>((go, part) => this.search(part, scope, mode, go), then)
@@ -244,8 +247,10 @@ export class ActionCompiler {
     const [left, right] = e.args
     const { binding } = this.#compiler.resolve(e, scope)
     if (binding === composition) return this.#compose(left as Expression, right as Expression, scope, then)
-    if (binding.kind === 'operator')
-      return binding.isRecursive ? this.#recursive(binding, e, scope, mode, then) : this.#call(binding, e, scope, mode, then)
+    if (binding.kind === 'operator') {
+      if (binding.isRecursive) return this.#recursive(binding, e, scope, mode, then)
+      return this.#callUnlessLarge(binding, e, scope, mode, then)
+    }
     // In an initial predicate, an operator argument or LET definition can also assign variables.
     if (binding.kind === 'expression' || (binding.kind === 'late' && mode === 'next'))
       return this.search(binding.body, binding.scope, mode, then)
@@ -272,6 +277,25 @@ export class ActionCompiler {
     this.#uncountedAssignments += this.#assignments - assigned
     this.#assignments = assigned
     return testOrSearch(this.#compiler.test(e, scope, mode).run, search, then)
+  }
+
+  /** Inlines a call, or defers it if the operator is large. It then counts the choice points and assignments of the previous call. */
+  #callUnlessLarge(operator: Operator, e: NameExpression, scope: Scope, mode: Mode, then: Continuation): Continuation {
+    const compiler = this.#compiler
+    const { enabling, inlining } = compiler
+    const previous = this.#callCounts.get(operator)
+    const compile = (): Continuation => inlining.inline(operator, () => this.#call(operator, e, scope, mode, then))
+    if (previous === undefined || !inlining.isLarge(operator)) {
+      const [{ count }, assigned] = [this.choices, this.#assignments]
+      const search = compile()
+      this.#callCounts.set(operator, { chooses: this.choices.count > count, assigns: this.#assignments > assigned })
+      return search
+    }
+    this.choices.count += Number(previous.chooses)
+    this.#assignments += Number(previous.assigns)
+    // Other arguments may make this call assign, even if the previous one did not.
+    this.#uncountedAssignments++
+    return inlining.defer(operator, () => compiler.withEnabling(enabling, compile))
   }
 
   #call(operator: Operator, { args, place }: NameExpression, scope: Scope, mode: Mode, then: Continuation): Continuation {

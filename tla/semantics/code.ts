@@ -1,5 +1,6 @@
 /** Utilities for compiling expressions to closures: combining levels, caching, and adding source locations to errors. */
-import { isUserError, UserError } from '../../core/errors.ts'
+import { isStackOverflow, isUserError, UserError } from '../../core/errors.ts'
+import { tooDeepMessage } from '../syntax/cursor.ts'
 import { placeText } from '../syntax/tokens.ts'
 import type { SourcePlace } from '../syntax/tree.ts'
 import { type Operand, TlaAssertError, TlaEvaluationError, UnassignedVariableError } from '../values/value.ts'
@@ -94,9 +95,22 @@ export class UnassignedReadError extends UserError {}
 export function addLocation(error: unknown, place: SourcePlace): unknown {
   if (error instanceof TlaAssertError) return new FailedAssert('bad-model', `${placeText(place)}: ${error.message}`)
   if (error instanceof UnassignedVariableError) return new UnassignedReadError('bad-model', `${placeText(place)}: ${error.message}`)
-  if (error instanceof RangeError && error.message.includes('call stack'))
-    return failure(place, 'the recursion is too deep; check that it terminates')
+  if (isStackOverflow(error)) return failure(place, 'the recursion is too deep; check that it terminates')
   return error instanceof TlaEvaluationError ? failure(place, error.message) : error
+}
+
+/** Converts a stack overflow in the analysis of an expression to a `UserError` at `place`. Other errors pass through. */
+export function locateOverflow(error: unknown, place: SourcePlace): unknown {
+  return isStackOverflow(error) ? failure(place, tooDeepMessage) : error
+}
+
+/** Calls `analyze`, and applies `locateOverflow` to its error. */
+export function refuseOverflow<T>(place: SourcePlace, analyze: () => T): T {
+  try {
+    return analyze()
+  } catch (error) {
+    throw locateOverflow(error, place)
+  }
 }
 
 /** Wraps `run` to add a source location to its errors. Hot paths inline the try/catch instead, because calls dominate evaluation time. */

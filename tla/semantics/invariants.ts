@@ -26,8 +26,10 @@ export function splitInvariant(
   partsOf: (variable: number) => VariablePart,
 ): ReadonlyMap<string, () => boolean> {
   const parts = new Map<string, () => boolean>()
+  const labelCounts = new Map<string, number>()
   const put = (label: string, test: () => boolean): void => {
-    const duplicates = [...parts.keys()].filter((part) => part === label || part.startsWith(`${label} #`)).length
+    const duplicates = labelCounts.get(label) ?? 0
+    labelCounts.set(label, duplicates + 1)
     parts.set(duplicates === 0 ? label : `${label} #${duplicates + 1}`, parts.size === 0 ? test : guarded(test))
   }
   let undivided: (() => boolean) | undefined

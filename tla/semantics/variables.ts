@@ -1,8 +1,12 @@
 /** Recognizes expressions that denote a variable, through any definitions, LETs, arguments and substitutions. */
+import { getOrMake } from '../../core/get-or-make.ts'
 import { type Expression, isBare } from '../syntax/tree.ts'
 import { bindDefinitions } from './environment.ts'
 import type { Compiler } from './expressions.ts'
-import { bindExpression, type Scope } from './scope.ts'
+import { bindExpression, type Operator, type Scope } from './scope.ts'
+
+/** The result of `mentionsNextState` for the body of each operator. */
+const evidentActions = new WeakMap<Operator, boolean>()
 
 /** Returns the index of the variable that `e` denotes, or null. */
 export function aliasedVariable(compiler: Compiler, e: Expression, scope: Scope): number | null {
@@ -60,7 +64,8 @@ export function mentionsNextState(e: Expression, scope: Scope): boolean {
       if (e.path.length > 0) return false
       if (e.name === '=') return mentionsNextState(e.args[0] as Expression, scope)
       const binding = scope.get(e.name)
-      return binding?.kind === 'operator' && !binding.isRecursive && mentionsNextState(binding.body, binding.scope)
+      if (binding?.kind !== 'operator' || binding.isRecursive) return false
+      return getOrMake(evidentActions, binding, () => mentionsNextState(binding.body, binding.scope))
     }
     default:
       return false

@@ -1,7 +1,7 @@
 /** Parses TLC configuration files, which name the formulas to check and give values to constants. */
 import { UserError } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
-import { modelValue, setOf, type TlaValue } from '../values/value.ts'
+import { modelValue, setOf, type TlaValue, valueDepthMax } from '../values/value.ts'
 import { Cursor } from './cursor.ts'
 import { placeText, tokenize } from './tokens.ts'
 import type { SourcePlace } from './tree.ts'
@@ -16,6 +16,7 @@ export type ConfiguredValue = { readonly module: string | null } & (
 )
 
 export interface ConfiguredConstant {
+  /** The name of a constant or a definition, with any instances before it, as in `I!Limit`. */
   readonly name: string
   readonly place: SourcePlace
   readonly value: ConfiguredValue
@@ -146,7 +147,8 @@ class ConfigurationParser extends Cursor {
 
   #constant(earlier: readonly ConfiguredConstant[]): ConfiguredConstant {
     const { place } = this
-    const name = this.#operatorName()
+    let name = this.#operatorName()
+    while (this.skip('!')) name += `!${this.#operatorName()}`
     const args = this.skip('(') ? this.list(() => this.value()) : []
     if (args.length > 0) this.take(')')
     const isOperator = args.length === 0 && this.skip('<-')
@@ -165,7 +167,8 @@ class ConfigurationParser extends Cursor {
     return { name, place, value }
   }
 
-  value(): TlaValue {
+  /** @param depth the number of sets around the value */
+  value(depth = 0): TlaValue {
     const { kind, text } = this.token
     if (kind === 'number' || kind === 'string') {
       this.at++
@@ -173,9 +176,10 @@ class ConfigurationParser extends Cursor {
     }
     if (this.skip('-')) return this.token.kind === 'number' ? -(this.value() as number) : this.fail('a number')
     if (this.skip('{')) {
+      if (depth === valueDepthMax) reject(this.place, `this set is nested more than ${valueDepthMax} levels deep`)
       const elements: TlaValue[] = []
       while (!this.skip('}')) {
-        elements.push(this.value())
+        elements.push(this.value(depth + 1))
         this.skip(',')
       }
       return setOf(elements)

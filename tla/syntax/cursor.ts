@@ -1,8 +1,10 @@
 /** A position in a token list, with the primitives of a recursive-descent parser. */
-import { UserError } from '../../core/errors.ts'
+import { isStackOverflow, UserError } from '../../core/errors.ts'
 import { keywords } from './lexicon.ts'
 import { placeText, type Token } from './tokens.ts'
 import type { SourcePlace } from './tree.ts'
+
+export const tooDeepMessage = 'this is nested too deeply; simplify it, or split it into smaller parts'
 
 export class Cursor {
   readonly tokens: readonly Token[]
@@ -26,6 +28,15 @@ export class Cursor {
     this.at = at
     this.bulletColumn = bulletColumn
     return null
+  }
+
+  /** Runs the outermost step of a parser, and reports a stack overflow at the token that it has reached. */
+  parse<T>(read: () => T): T {
+    try {
+      return read()
+    } catch (error) {
+      throw isStackOverflow(error) ? new UserError('bad-file', `${placeText(this.place)}: ${tooDeepMessage}`) : error
+    }
   }
 
   list<T>(read: () => T): T[] {

@@ -19,7 +19,7 @@ function parseWhole<T>(text: string, read: (parser: LiteralParser) => T): T | nu
   if (text.match(/\\./gs)?.some((pair) => !/["\\tnfr]$/.test(pair))) return null
   try {
     const parser = new LiteralParser(tokenize(text, 'value'))
-    const found = read(parser)
+    const found = parser.parse(() => read(parser))
     return parser.token.kind === 'end' ? found : null
   } catch (error) {
     if (error instanceof UserError || error instanceof TlaEvaluationError) return null

@@ -61,7 +61,7 @@ export class ModuleParser extends ProofParser {
     const firstError = this.toleratedErrors.length
     while (!this.skip('====')) {
       if (this.token.kind === 'end') this.fail('==== at the end of the module')
-      this.readUnit(units)
+      this.parse(() => this.readUnit(units))
     }
     return { name, place, extends: extended, units, toleratedErrors: this.toleratedErrors.splice(firstError) }
   }

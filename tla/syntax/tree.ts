@@ -166,11 +166,21 @@ export function nameExpression(place: SourcePlace, name: string, ...args: readon
   return { place, kind: 'name', name, args, path: [] }
 }
 
+/** Returns the objects of a syntax tree, parents first and in source order. It does not recurse, because a tree may be very deep. */
+export function* walkTree(root: object): Generator<object> {
+  const pending: unknown[] = [root]
+  while (pending.length > 0) {
+    const node = pending.pop()
+    if (typeof node !== 'object' || node === null) continue
+    yield node
+    for (const part of Object.values(node).reverse()) pending.push(part)
+  }
+}
+
 /** Returns true if `whole` or any expression inside it satisfies `test`. */
 export function contains(whole: Expression, test: (part: Expression) => boolean): boolean {
-  const has = (node: unknown): boolean =>
-    typeof node === 'object' && node !== null && (('kind' in node && test(node as Expression)) || Object.values(node).some(has))
-  return has(whole)
+  for (const node of walkTree(whole)) if ('kind' in node && test(node as Expression)) return true
+  return false
 }
 
 /** Returns true for a name without arguments or an instance prefix. */

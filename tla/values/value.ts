@@ -14,6 +14,7 @@ export class UnassignedVariableError extends TlaEvaluationError {}
 export class ModelValue {
   readonly name: string
   readonly id: number
+  readonly depth: number = 0
   constructor(name: string, id: number) {
     this.name = name
     this.id = id
@@ -24,6 +25,8 @@ export class ModelValue {
 export class ListedSet {
   readonly elements: readonly TlaValue[]
   readonly id: number
+  /** The number of levels of sets and functions in this value, including its own. */
+  readonly depth: number
   text: string | null = null
   /** Whether `storedText` has registered this value. */
   isStored = false
@@ -32,6 +35,7 @@ export class ListedSet {
   constructor(elements: readonly TlaValue[], id: number) {
     this.elements = elements
     this.id = id
+    this.depth = measureDepth(elements, 1)
   }
   has(value: TlaValue): boolean {
     return this.indexOf(value) >= 0
@@ -60,6 +64,8 @@ export class FunctionValue {
   readonly values: readonly TlaValue[]
   readonly isSequence: boolean
   readonly id: number
+  /** The number of levels of sets and functions in this value, including its own. */
+  readonly depth: number
   text: string | null = null
   /** Whether `storedText` has registered this value. */
   isStored = false
@@ -68,12 +74,30 @@ export class FunctionValue {
     this.values = values
     this.isSequence = isSequence
     this.id = id
+    this.depth = measureDepth(values, domain.depth)
   }
   /** Returns the index of an argument in the domain, or -1. */
   indexOf(argument: TlaValue): number {
     if (this.isSequence) return typeof argument === 'number' && argument >= 1 && argument <= this.values.length ? argument - 1 : -1
     return this.domain.indexOf(argument)
   }
+}
+
+/** The most levels of sets and functions in a value. Comparing, formatting and storing a value all recurse into it. */
+export const valueDepthMax = 500
+
+/**
+ * Returns the depth of a set or function with the given members, which is at least `least`.
+ * @throws TlaEvaluationError if it exceeds `valueDepthMax`
+ */
+function measureDepth(members: readonly TlaValue[], least: number): number {
+  let depth = least
+  for (let i = 0; i < members.length; i++) {
+    const member = members[i] as TlaValue
+    if (typeof member === 'object' && member.depth >= depth) depth = member.depth + 1
+  }
+  if (depth <= valueDepthMax) return depth
+  throw new TlaEvaluationError(`this value is nested more than ${valueDepthMax} levels deep; check that no step keeps wrapping a variable`)
 }
 
 /** How a lazy set is built from its parts, which lets subset tests and type checks avoid enumerating it. */
