@@ -104,7 +104,7 @@ export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'error
   readonly runs?: number
   /** Selects the sample of runs; 1 by default. */
   readonly seed?: number
-  /** The `replay` string of an error. Only that run is executed, in the calling process. */
+  /** The `replay` string of an error. That run is executed first, in the calling process. If it no longer fails, the whole search runs, with a warning. */
   readonly replay?: string
   /** With `replay`, the number of a step in the error's diagram or the HTML report, just before which the run stops in the debugger. A debugger must be attached. */
   readonly breakAt?: number

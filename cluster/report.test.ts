@@ -1,5 +1,6 @@
 import { createServer, get, type RequestListener } from 'node:http'
-import { describe, expect, it } from 'vitest'
+import { inspect } from 'node:util'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { register } from '../properties/index.ts'
 import type { ClusterNodeContext } from './options.ts'
 import { findFailure } from './testing/check.ts'
@@ -62,7 +63,7 @@ describe('the report of a run that never settles', { tags: 'slow' }, () => {
     const { message } = await findFailure({ ...neverSettles, start })
     expect(message).toMatch(/… \d+ periodic steps omitted/)
     expect(message).toContain('version: 7')
-    expect(message).toContain('step 1 stands for many events, of which 1.001 is one')
+    expect(message).not.toContain('stands for many events')
     expect(message.match(/timeout of 100 ms/g)?.length).toBeLessThan(3)
   })
 
@@ -87,4 +88,21 @@ it('lists no request if an invariant is violated', async () => {
   const { message } = await findFailure({ ...neverSettles, start, always: { early: () => performance.now() < 3000 } })
   expect(message).toMatch(/^early is violated/)
   expect(listUnanswered(message)).toEqual([])
+})
+
+it('keeps the secrets of the environment out of the message and the cause of an error', async () => {
+  const key = 'made-up-Zx9Qw7Lm2Vb8Np4R'
+  vi.stubEnv('BILLING_API_KEY', key)
+  onTestFinished(() => void vi.unstubAllEnvs())
+  const error = await findFailure({
+    nodes: 2,
+    start: ({ peers, send, onMessage }) => {
+      onMessage((message) => {
+        throw new Error(`rejected ${message}`)
+      })
+      send(peers[0] as number, key)
+    },
+  })
+  expect(inspect(error)).toContain('rejected <BILLING_API_KEY>')
+  expect(inspect(error)).not.toContain('Zx9Qw7')
 })

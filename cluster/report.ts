@@ -1,12 +1,14 @@
 /** The error for a violation, and its text. */
 import { sortBy } from '../core/collections.ts'
 import { groupsOf } from '../core/groups.ts'
+import { redact } from '../core/redact.ts'
 import { joinWithAnd, plural } from '../core/text/quantities.ts'
 import { visible } from '../core/text/text.ts'
 import { describeFault, formatMs } from './engine/log.ts'
 import { listEffectiveSteps } from './engine/shrink.ts'
 import type { ClusterSimulator } from './engine/simulator.ts'
 import type { ClusterViolation } from './engine/violation.ts'
+import { redactCause } from './redact-cause.ts'
 import { encodePlan } from './replay-string.ts'
 import type { FailedRun } from './search.ts'
 
@@ -32,7 +34,7 @@ export class ClusterError extends Error {
       ...(evidence === undefined ? [] : [evidence().trimEnd()]),
       [`replay: '${replay}'`, ...notes.map((note) => `note: ${visible(note)}`)].join('\n'),
     ]
-    super(paragraphs.join('\n\n'), cause === undefined ? {} : { cause })
+    super(redact(paragraphs.join('\n\n')), cause === undefined ? {} : { cause: redactCause(cause) })
     this.name = 'ClusterError'
     this.property = property
     this.replay = replay

@@ -7,6 +7,7 @@ import { checkCluster } from '../api/cluster.ts'
 import { clock } from '../core/clock.ts'
 import { growOnlySet, register } from '../properties/index.ts'
 import type { ClusterNodeContext, ClusterOptions } from './options.ts'
+import { encodePlan } from './replay-string.ts'
 import { checkBriefly, findFailure, observeRuns } from './testing/check.ts'
 import { protocols } from './testing/protocols.ts'
 
@@ -269,15 +270,18 @@ describe('a violation', () => {
     expect((await findFailure({ start, maxEvents: 1000 })).message).toMatch(/^maxEvents is violated.*steps omitted/s)
   })
 
-  it('is repeated by a stored replay string, which passes with a warning after the fix', async () => {
+  it('is repeated by a stored replay string, after whose fix the whole search runs', async () => {
     const replay = 'c1.q4Z62tLcwMDQ2NwAl-eR_G5qYEDQ-4kpKZghYGiMCAMLpEBILkoszoArN4IpNzZEDQITkH6SQsEINRTyS0vggWCgZ4ocDEa1sbUA'
     const { message } = await findFailure({ ...protocols.logSync.create('cursor-moves-on-send'), replay })
     expect(message).toContain('31 ms  node 2 crashes, and is down for 413 ms')
     expect(await checkBriefly({ ...protocols.logSync.create(), replay })).toMatchObject({
-      runs: 1,
-      warnings: [expect.stringMatching(/^Only the/)],
+      runs: 30,
+      warnings: [expect.stringContaining('so the whole search ran')],
     })
-    await expect(checkBriefly({ ...relay, replay })).rejects.toThrow('replay is of a test with the call "add"')
+    for (const unfit of [2, 3].map((nodes) => encodePlan({ seed: 1, nodes, latencyMs: 1, quietMs: 1, steps: [] })))
+      expect((await findFailure({ ...protocols.logSync.create('cursor-moves-on-send'), replay: unfit })).message).toContain(
+        'whole search ran',
+      )
     await expect(checkBriefly({ ...relay, replay: replay.slice(0, -9) })).rejects.toThrow('replay is damaged or incomplete')
   })
 })

@@ -3,6 +3,8 @@
  * protocol and its services.
  */
 
+import { redact } from '../core/redact.ts'
+import { clip } from '../core/text/characters.ts'
 import { isRecord } from '../core/value.ts'
 import { parseJson } from '../histories/formats/syntax/json.ts'
 import { showJson } from '../histories/formats/syntax/write-json.ts'
@@ -108,8 +110,9 @@ export function errorText({ code, text }: Body): string {
   return `error ${String(code)}${words === '' ? '' : `, ${words}`}`
 }
 
+/** Redacts and shortens a node's output for a message. */
 export function truncate(text: string, max: number = 120): string {
-  return text.length > max ? `${text.slice(0, max - 1)}…` : text
+  return clip(redact(text), max)
 }
 
 export function bodyJson(body: Body): string {

@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs'
 import { delimiter } from 'node:path'
 import type { Readable, Writable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
+import { redact } from '../core/redact.ts'
 import type { ProcessReaper } from '../io/reaper.ts'
 import { NodeFault } from './message.ts'
 import { type PreloadCommand, type PreloadReply, type PreloadSettings, replyPrefix, settingsVariable } from './preload/protocol.ts'
@@ -110,7 +111,7 @@ export class NodeProcess implements SimulatedNode {
     })
     this.#stream('stdout').on('data', (text: string) => this.#onStdout(text))
     this.#stream('stderr').on('data', (text: string) => {
-      this.#stderrTail = `${this.#stderrTail}${text}`.slice(-2000)
+      this.#stderrTail = redact(`${this.#stderrTail}${text}`).slice(-2000)
     })
     for (const stream of this.#child.stdio) stream?.on('error', () => {})
   }

@@ -22,6 +22,11 @@ it.each(['partitions', 'drops'])('runMaelstrom saves %s for a long timer that he
   ])
 })
 
+it('runMaelstrom saves faults for a long timer under the strategy random too', async () => {
+  const options = { ...program, workload: 'broadcast', drops: 3, nodes: 2, seed: 3, schedules: 1, shrinkRuns: 0, args: ['5000'] }
+  expect((await runMaelstrom({ ...options, strategy: 'random' })).verdict).toBe('violated')
+})
+
 it('runMaelstrom warns of partitions that no message crossed', async () => {
   const bin = join(import.meta.dirname, '../examples/maelstrom/lin-kv-proxy.mjs')
   const { faults, warnings } = await runMaelstrom({ ...program, bin, workload: 'lin-kv', partitions: 3, schedules: 1 })

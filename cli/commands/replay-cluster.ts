@@ -6,6 +6,7 @@ import { repeatRun, replayProtocolTrace } from '../../api/clusters/nearby-replay
 import { decodePlan } from '../../cluster/replay-string.ts'
 import type { FailedRun } from '../../cluster/search.ts'
 import { pick } from '../../core/collections.ts'
+import { plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
 import { describeSkipped } from '../../traces/drivers/property-selection.ts'
@@ -66,19 +67,21 @@ export async function replayNearTrace(
   )
 }
 
-/** Repeats the run of a replay string. Changed code may run differently, so a run without a violation is inconclusive. */
+/** Repeats the run of a replay string. If it no longer fails, the whole search runs. That does not follow the run's trace, so its pass is inconclusive. */
 export function replayStringOnCluster(cluster: ClusterDescription, replay: string, flags: ClusterReplayFlags, io: Io): Promise<number> {
   return runAndReport(cluster, [], flags, io, async (settings) => {
     const locateStep = flags.breakAt === undefined ? undefined : await createStepLocator(flags.breakAt)
     const { options, ...nodes } = applyFlags(cluster, flags)
     const result = await repeatRun({ ...nodes, options: { ...options, ...settings } }, decodePlan(replay), locateStep)
-    if (!('run' in result))
-      return { verdict: 'inconclusive', reason: 'the run violates no property any more', runs: 1, warnings: result.warnings }
+    if (!('run' in result)) {
+      const reason = `the run violates no property any more, and neither does a search of ${plural(result.runs, 'run')}`
+      return { verdict: 'inconclusive', reason, runs: result.runs, warnings: result.warnings }
+    }
     return {
       verdict: 'reproduced',
       reason: `${result.run.simulator.violation?.property} is violated`,
       failed: result,
-      runs: 1,
+      runs: result.runs,
       warnings: [],
     }
   })

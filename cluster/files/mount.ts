@@ -5,6 +5,7 @@
 import { isUtf8 } from 'node:buffer'
 import { isAbsolute, relative, resolve } from 'node:path'
 import { RandomStream } from '../../core/random-stream.ts'
+import { redact } from '../../core/redact.ts'
 import { clip } from '../../core/text/characters.ts'
 import { plural } from '../../core/text/quantities.ts'
 import type { Incarnation } from '../engine/simulator.ts'
@@ -25,6 +26,8 @@ export interface Storage {
 /** The keys of this module's random streams, which are separate from those that the node's code draws from. */
 const streams = { latency: -20, names: -21, crash: -22 } as const
 const maxQuotedColumns = 48
+/** The part of a write that is decoded for the log. It is long enough for a secret that begins in the quoted columns, such as a private key. */
+const maxDecodedBytes = 8192
 const sqlitePageBytes = 4096
 /** The flag `O_DSYNC` of Linux, whose flags memfs uses. `O_SYNC` includes it. */
 export const syncFlag = 0o10000
@@ -211,8 +214,7 @@ function describeEdit(path: string, edit: Edit, oldSize: number): string {
   if ('size' in edit) return `truncate ${path}${edit.size === 0 ? '' : ` to ${plural(edit.size, 'byte')}`}`
   const { position, bytes } = edit
   const action = position !== oldSize ? `write ${path} at byte ${position}` : oldSize === 0 ? `write ${path}` : `append to ${path}`
-  const text = bytes
-    .toString('utf8', 0, 16 * maxQuotedColumns)
+  const text = redact(bytes.toString('utf8', 0, maxDecodedBytes))
     .replace(/\s+/g, ' ')
     .trim()
   const isText = text !== '' && isUtf8(bytes) && !/\p{Cc}/u.test(text)

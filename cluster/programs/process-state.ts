@@ -46,7 +46,7 @@ function isSetByRunner(name: string, value: string | undefined): boolean {
 
 /** Returns whether all lives of a node have the same process ID, as in a container. That is so in half of the runs. */
 function keepsProcessId({ simulator, id }: Incarnation): boolean {
-  return simulator.isSupervised && new RandomStream(simulator.plan.seed, processIdStream, id).chance(0.5)
+  return new RandomStream(simulator.plan.seed, processIdStream, id).chance(0.5)
 }
 
 /** Returns the loopback interface, and one with the address at which other nodes reach this one. */

@@ -52,7 +52,10 @@ function simulateListeners(patches: Patches): void {
         return process
       },
     })
-  const findCurrent = (): ProgramProcess | undefined => findSupervised(currentNode())
+  const findCurrent = (): ProgramProcess | undefined => {
+    const node = currentNode()
+    return node && findProcess(node)
+  }
   divertMethods(patches, findCurrent, process, { emit: (program, name: string, ...args: unknown[]) => program.emit(name, ...args) })
   for (const method of queryMethods)
     divertMethods(patches, findCurrent, process, {
@@ -60,15 +63,11 @@ function simulateListeners(patches: Patches): void {
     })
 }
 
-function findSupervised(node: Incarnation | undefined): ProgramProcess | undefined {
-  return node?.simulator.isSupervised ? findProcess(node) : undefined
-}
-
 /** Ends a node's process. The exception unwinds the caller; if the node catches it, its further effects are discarded as after a crash. */
 function exit(node: Incarnation, status?: number | string | null): never {
   const { simulator } = node
   const cause = new Error(`process.exit(${status ?? 0}) was called`)
-  const program = findSupervised(node)
+  const program = findProcess(node)
   if (program !== undefined && node.isAlive) {
     process.exitCode = status ?? process.exitCode
     program.exit(cause)
@@ -78,7 +77,7 @@ function exit(node: Incarnation, status?: number | string | null): never {
 }
 
 function abort(node: Incarnation): never {
-  findSupervised(node)?.terminate('SIGABRT', new Error('process.abort() was called'))
+  findProcess(node)?.terminate('SIGABRT', new Error('process.abort() was called'))
   return exit(node, 1)
 }
 
@@ -88,7 +87,7 @@ function kill(node: Incarnation, pid: number, signal: string | number = 'SIGTERM
   if (signal === 0) return true
   const known = Object.entries(constants.signals).find((entry) => entry.includes(signal))
   if (known === undefined) throw createUsageError('ERR_UNKNOWN_SIGNAL', `Unknown signal: ${signal}`, TypeError)
-  const program = findSupervised(node)
+  const program = findProcess(node)
   if (program === undefined) return exit(node, 1)
   program.signal(...known)
   return true

@@ -62,13 +62,13 @@ export class ProgramProcess {
   get #isIdle(): boolean {
     const { simulator, isAlive, isStopping } = this.#node
     const mayExit = this.need === 'nothing' || isStopping || Boolean(this.#exitCode)
-    return mayExit && isAlive && simulator.isSupervised && !simulator.hasWork(this.#node)
+    return mayExit && isAlive && !simulator.hasWork(this.#node)
   }
 
   /** Whether the program would have exited in Node, and is up only so that properties can read its exports. */
   get isDormant(): boolean {
     const { simulator } = this.#node
-    return this.need === 'exports' && simulator.isSupervised && !simulator.hasWork(this.#node)
+    return this.need === 'exports' && !simulator.hasWork(this.#node)
   }
 
   /** Lends `process.exitCode`, which cannot be redefined, to the program for one event. Returns a function that takes it back. */

@@ -5,7 +5,7 @@ import type { Incarnation } from '../engine/simulator.ts'
 
 /** Returns whether a socket's path names a file. Abstract sockets and the named pipes of Windows have none. */
 export function hasSocketFile({ simulator }: Incarnation, path: string | undefined): path is string {
-  return path !== undefined && simulator.isSupervised && !path.startsWith('\0') && !path.startsWith('\\\\')
+  return path !== undefined && simulator.roles !== undefined && !path.startsWith('\0') && !path.startsWith('\\\\')
 }
 
 /** Creates the file of a socket among the files of the current node. Returns false if the path is taken. */

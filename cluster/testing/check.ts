@@ -1,4 +1,8 @@
-import { type ClusterError, type ClusterOptions, type ClusterResult, checkCluster } from '../../api/cluster.ts'
+import { type ClusterError, type ClusterOptions, type ClusterProgramOptions, type ClusterResult, checkCluster } from '../../api/cluster.ts'
+import { createClusterError } from '../../api/clusters/drawing.ts'
+import { createHost, type GivenOptions } from '../../api/clusters/host.ts'
+import type { ClusterPlan } from '../engine/plan.ts'
+import { withClusterSearch } from '../search.ts'
 
 /** Runs a short, silent check. */
 export function checkBriefly<Node>(options: ClusterOptions<Node>): Promise<ClusterResult> {
@@ -16,4 +20,12 @@ export function findFailure<Node>(options: ClusterOptions<Node>): Promise<Cluste
     ({ summary }) => Promise.reject(new Error(`the check passed: ${summary}`)),
     (error) => error,
   )
+}
+
+/** Makes only the run of a plan, and rejects if it violates a property. */
+export async function checkPlan<Node>(options: ClusterOptions<Node> | ClusterProgramOptions, plan: ClusterPlan): Promise<ClusterResult> {
+  const given = options as GivenOptions
+  const result = await withClusterSearch(given, await createHost(given, []), (search) => search.checkPlan(plan))
+  if ('run' in result) throw await createClusterError(result, undefined)
+  return result
 }

@@ -155,7 +155,6 @@ describe('a check', () => {
     [{ guarantee: 'serializable' }, 'unknown guarantee "serializable"'],
     [{ trace: 'trace.json', only: 'late' }, 'unknown anomaly "late"'],
     [{ trace: 'trace.json', replay: 's1.' }, '"replay" applies to the catalogue'],
-    [{ replay: 's1.', skip: 'late-write' }, '"skip" applies to the catalogue'],
   ])('rejects the options %j', async (options, message) => {
     await expect(define(lock).check(options)).rejects.toMatchObject({ code: 'bad-option', message: expect.stringContaining(message) })
   })

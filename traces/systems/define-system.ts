@@ -20,7 +20,7 @@ import type { SystemSpec } from './contract.ts'
 import type { SystemProfile } from './execution.ts'
 import { decodeSchedule } from './replay-string.ts'
 import { createKind } from './schedule-runner.ts'
-import { describeOutcome, type SystemResult, showSystem } from './show-system.ts'
+import { abandonedReplayWarning, describeOutcome, type SystemResult, showSystem } from './show-system.ts'
 import { type AnomalyResult, isGap, isViolation, randomSchedules, resolveGuarantees, SystemCheck } from './system-check.ts'
 
 /** Selects what a system replays. By default, that is the whole catalogue of its model. */
@@ -38,7 +38,7 @@ export interface SystemCheckOptions extends SharedCheckOptions {
   readonly skip?: string | readonly string[]
   /** The maximum number of schedules per anomaly, and the number of random ones. The default is lower with servers or files. */
   readonly schedules?: number
-  /** Runs only the schedule of a failure. It is the `replay` of an anomaly, which the report prints. */
+  /** Runs the schedule of a failure, given the `replay` of an anomaly. The catalogue runs only if that string no longer fits the system. */
   readonly replay?: string
 }
 
@@ -168,7 +168,11 @@ async function checkSystem(spec: SystemSpec, callerFiles: readonly string[], opt
   return { ...result, text: showSystem(result, { width: 100, colours: false }) + (replay === undefined ? '' : `replay: '${replay}'\n`) }
 }
 
-function listCaveats({ runner }: SystemCheck, anomalies: readonly AnomalyResult[], verdict: SystemResult['verdict']): Caveats {
+function listCaveats(
+  { runner, hasAbandonedReplay }: SystemCheck,
+  anomalies: readonly AnomalyResult[],
+  verdict: SystemResult['verdict'],
+): Caveats {
   const omitted = anomalies.filter((anomaly) => anomaly.verdict === 'skipped' || isGap(anomaly))
   const hasFallenBack = verdict === 'holds' && runner.fallbackReason !== undefined
   return {
@@ -177,6 +181,7 @@ function listCaveats({ runner }: SystemCheck, anomalies: readonly AnomalyResult[
       ...omitted.map(({ name, reason }) => `${name}: ${reason}`),
     ],
     warnings: [
+      ...(hasAbandonedReplay ? [abandonedReplayWarning] : []),
       ...(hasFallenBack
         ? [`The clients ran in real time, because the system failed under the scheduler's control: ${runner.fallbackReason}.`]
         : []),
@@ -209,18 +214,15 @@ function listSharedState({ remote, hasRealClock, hasOperations }: SystemProfile)
 }
 
 async function runSelection(check: SystemCheck, spec: SystemSpec, options: SystemCheckOptions): Promise<readonly AnomalyResult[]> {
-  const [unused] = (['trace', 'only', 'skip', 'schedules'] as const).filter((name) => options[name] !== undefined)
-  if (options.replay !== undefined) {
-    if (unused === 'trace') throw badOption('"replay" applies to the catalogue; remove it or "trace"')
-    if (unused !== undefined) throw badOption(`"${unused}" applies to the catalogue; remove it or "replay"`)
-    return [await check.runSaved(decodeSchedule(options.replay, spec.model))]
-  }
+  if (options.replay !== undefined && options.trace !== undefined)
+    throw badOption('"replay" applies to the catalogue; remove it or "trace"')
   const names = [...check.kind.listAnomalies().map(({ name }) => name), randomSchedules]
   const only = options.only === undefined ? undefined : [options.only].flat()
   const skip = [options.skip ?? []].flat()
   const unknown = [...(only ?? []), ...skip].find((name) => !names.includes(name))
   if (unknown !== undefined) throw badOption(`unknown anomaly "${unknown}"${suggest(unknown, names, names.length)}`)
   const selection = { only, skip, limit: options.schedules }
+  if (options.replay !== undefined) return check.runSaved(decodeSchedule(options.replay, spec.model), selection)
   if (options.trace === undefined) return check.runCatalogue(selection)
   return [await check.runTrace(openTrace(options.trace, contracts[spec.model].model), selection)]
 }

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { controlled } from '../../races/adapters/controlled.ts'
 import type { LockSpec } from './contract.ts'
 import { defineSystem } from './define-system.ts'
+import { decodeSchedule, encodeSchedule } from './replay-string.ts'
 
 const createServer = () => ({ owner: null as string | null, waiters: [] as (() => void)[] })
 type Server = ReturnType<typeof createServer>
@@ -123,11 +124,20 @@ describe('the replay string of a failure', () => {
     expect((await defineLock({ acquire: () => false }).check({ replay })).verdict).toBe('inconclusive')
   })
 
-  it('may be wrapped, and is rejected if it is damaged or combined with a selection', async () => {
+  it('may be wrapped, and is rejected if it is damaged', async () => {
     const replay = await findReplay()
     expect((await defineLock({ release: clear }).check({ replay: replay.replace(/.{40}/g, '$&\n  ') })).verdict).toBe('violated')
     for (const damaged of ['', 'aabb', replay.slice(0, -8)])
       await expect(defineLock().check({ replay: damaged })).rejects.toThrow('not a replay string')
-    await expect(defineLock().check({ replay, only: 'late-release' })).rejects.toThrow('remove it or "replay"')
+  })
+
+  it('gives way to the catalogue if its pause no longer causes a failure, or a hook is missing', async () => {
+    const saved = decodeSchedule(await findReplay(), 'chubby')
+    const steps = [{ operation: 'acquire', client: 'A', pauseAt: 1 }]
+    const replay = encodeSchedule({ ...saved, schedule: { steps } })
+    const { verdict, text } = await defineLock({ release: clear }).check({ replay, only: 'late-release' })
+    expect([verdict, text]).toEqual(['violated', expect.stringContaining('so the whole catalogue ran')])
+    const lax = defineLock({ acquire: () => true, expire: null })
+    expect(await lax.check({ replay: encodeSchedule(saved), only: 'double-grant' })).toMatchObject({ verdict: 'violated' })
   })
 })

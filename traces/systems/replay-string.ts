@@ -4,7 +4,7 @@ import { badOption } from '../../core/errors.ts'
 import type { SystemProfile } from './execution.ts'
 import type { SystemSchedule } from './schedule.ts'
 
-/** The contents of a replay string. Released strings must keep their meaning, so members may be added but not changed. */
+/** The contents of a replay string. */
 export interface SavedSchedule {
   readonly model: string
   readonly anomaly: string

@@ -130,6 +130,11 @@ export function hasInterleavings({ steps }: SystemSchedule): boolean {
   return overlapped.length > 0 && overlapped.every(({ client }) => client !== undefined)
 }
 
+/** Returns whether a schedule pauses or interleaves calls at numbered commands, so that its meaning depends on the system's code. */
+export function countsCommands({ steps, interleaving }: SystemSchedule): boolean {
+  return interleaving !== undefined || steps.some(({ pauseAt }) => pauseAt !== undefined)
+}
+
 /** The operations that make no call if the network is already in the state that they ask for. */
 const networkOperations = ['cut', 'settle']
 

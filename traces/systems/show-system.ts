@@ -25,6 +25,8 @@ export interface SystemResult extends SharedCheckResult {
   readonly text: string
 }
 
+export const abandonedReplayWarning = 'The replay string no longer fits this system, so the whole catalogue ran; remove replay.'
+
 const verdictMarks = { holds: span('✓ ', 'green'), violated: span('✗ ', 'red'), inconclusive: span('? ', 'yellow') }
 /** The most commands that are shown below one step. A client that polls can send hundreds. */
 const maxCommands = 12
@@ -40,7 +42,10 @@ export function showSystem(result: Omit<SystemResult, 'text'>, { width, colours 
   })
   // The rows already show the anomalies that were left out.
   const untested = result.untested.filter((text) => !anomalies.some((anomaly) => text.startsWith(`${anomaly.name}: `)))
-  const caveats = result.verdict === 'holds' ? labelCaveats({ untested, warnings: result.warnings }) : []
+  const { verdict, warnings } = result
+  const caveats = labelCaveats(
+    verdict === 'holds' ? { untested, warnings } : { warnings: warnings.filter((text) => text === abandonedReplayWarning) },
+  )
   const lines = [
     [span(visible(name), 'bold'), span(` · claims ${guarantees.join(', ')}`)],
     [],
