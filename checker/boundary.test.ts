@@ -44,6 +44,14 @@ describe.each([
     expect(check(queue, { properties: ['almostBounded'] })).toMatchObject({ verdict: 'holds', distinct: 4 * 21 })
   })
 
+  it.each([{}, withSettings({ ...inWebAssembly, ...smallMemory }, {})])(
+    'does not lead a search for all violations further out',
+    (options) => {
+      const { violations, distinct } = check(queue, { ...options, properties: ['bounded'], maxViolations: 100 })
+      expect([violations.length, distinct]).toEqual([1, 4 * 21 + 1])
+    },
+  )
+
   it('leaves the trace of another property replayable', () => {
     const trace = check(queue).properties['overflows']?.trace
     expect(trace?.boundary).toBe(false)

@@ -26,7 +26,7 @@ import { checkWithResumes, comparableResult } from './testing/memory-journal.ts'
 import { withStateObserver } from './testing/observed-states.ts'
 import { pinnedModels } from './testing/pinned-models.ts'
 import { randomModel } from './testing/random-model.ts'
-import { type ReferenceResult, referenceExplore } from './testing/reference.ts'
+import { isStored, type ReferenceResult, referenceExplore } from './testing/reference.ts'
 import { replay } from './testing/replay.ts'
 import { createCheck, eagerCaches } from './testing/settings.ts'
 import { wideModel } from './testing/wide-model.ts'
@@ -133,7 +133,7 @@ describe('on random models', () => {
       const [all, left] = [simulation(p), simulation(program(fewer))]
       const keys = (steps: readonly Transition[]): string[] => steps.map(({ after }) => canonicalKey(after))
       const isLost = [...reference.states.values()].some((state) => {
-        const inside = all.transitions(state).filter(({ after }) => all.inside(after))
+        const inside = all.transitions(state).filter(({ after }) => isStored(all, after, state))
         return difference(keys(inside), [canonicalKey(state), ...keys(left.transitions(state))]).length > 0
       })
       const properties = (): PropertyRecord => ({
@@ -244,7 +244,7 @@ describe('on regression models', () => {
     const reference = referenceExplore(p)
     const seen = new Set<string>()
     check(withStateObserver(model, seen), wholeSpace)
-    expect(seen).toEqual(new Set(reference.states.keys()))
+    expect(seen).toEqual(new Set(referenceExplore(program(withStateObserver(model, new Set()))).states.keys()))
     const { depth: _depth, levels: _levels, ...counts } = countsOf(reference)
     for (const strategy of ['bfs', 'dfs'] as const) {
       const result = check(model, { ...wholeSpace, strategy })

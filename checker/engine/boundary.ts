@@ -11,8 +11,11 @@ export class Boundary {
   /** Checks the invariants that apply outside the boundary, if there are any. */
   readonly outsideChecker: StatePropertyChecker | null
   readonly #inside: MemoizedFunction<boolean>
+  /** Whether `blocks` applies. The TLA+ front end has its own rule for the states outside. */
+  readonly #blocksOutside: boolean
 
-  private constructor(inside: MemoizedFunction<boolean>, outsideChecker: StatePropertyChecker | null) {
+  private constructor(inside: MemoizedFunction<boolean>, outsideChecker: StatePropertyChecker | null, isTla: boolean) {
+    this.#blocksOutside = outsideChecker !== null && !isTla
     this.#inside = inside
     this.outsideChecker = outsideChecker
   }
@@ -27,6 +30,7 @@ export class Boundary {
     return new Boundary(
       machine.predicate('boundary', () => inside(machine.view), evaluate && ((state) => evaluate(state) === true)),
       unless.size === 0 ? null : new StatePropertyChecker(machine, unless),
+      machine.program.tlc !== null,
     )
   }
 
@@ -43,7 +47,15 @@ export class Boundary {
     return reads === undefined ? this.#inside.ask(state) : this.#inside.call(state, reads)
   }
 
-  /** Returns whether the search should store a state. */
+  /**
+   * Returns whether a state is outside, so that it admits only the successors that are inside. Otherwise a search for several violations
+   * could follow a violated invariant forever.
+   */
+  blocks(parent: Int32Array): boolean {
+    return this.#blocksOutside && !this.#inside.ask(parent)
+  }
+
+  /** Returns whether the search should store a state, unless its parent `blocks` it. */
   admits(state: Int32Array): boolean {
     return this.#inside.ask(state) || (this.outsideChecker !== null && this.outsideChecker.check(state).length > 0)
   }

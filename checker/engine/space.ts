@@ -72,6 +72,8 @@ export class Space {
   readonly #mayPrune: boolean
   readonly #enabledMask: Int32Array
   #current = outside
+  /** Whether the current state is outside the boundary; see `Boundary.blocks`. */
+  #isBlocking = false
   /** Called for each transition while its successor is in `#next`. Set only during `visitSteps`. */
   #onTransition: ((instance: number) => void) | null = null
 
@@ -135,6 +137,7 @@ export class Space {
     this.#current = id
     this.table.get(id, this.#words)
     this.table.layout.unpack(this.#words, this.values)
+    this.#isBlocking = this.boundary?.blocks(this.values) === true
     if (this.isFiltering) this.filter?.enter(this.values)
   }
 
@@ -388,12 +391,12 @@ export class Space {
 
   #addSuccessor(isInside = false): number {
     if (this.#isCurrent()) return this.#current
-    if (this.boundary !== null && !isInside) {
+    if (this.boundary !== null && (!isInside || this.#isBlocking)) {
       // A visited state has already passed the boundary, and the lookup is cheaper than evaluating it.
-      const visitedId = this.table.find(this.#next)
+      const visitedId = this.#isBlocking ? -1 : this.table.find(this.#next)
       if (visitedId >= 0) return visitedId
       this.table.layout.unpack(this.#next, this.#scratch)
-      if (!this.boundary.admits(this.#scratch)) {
+      if (!(this.#isBlocking ? this.boundary.isInside(this.#scratch) : this.boundary.admits(this.#scratch))) {
         this.prunedStates?.push(this.#scratch.slice())
         return this.#countPruned()
       }

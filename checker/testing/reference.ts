@@ -4,7 +4,7 @@
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { canonicalKey } from '../../core/json.ts'
-import { type Finding, type State, simulation } from '../interpreter/simulation.ts'
+import { type Finding, type Simulation, type State, simulation } from '../interpreter/simulation.ts'
 import { type Program, requireInitial } from '../language/program.ts'
 
 export interface ReferenceResult {
@@ -38,9 +38,9 @@ export function referenceExplore(program: Program, maxStates: number = Number.PO
   const note = (findings: Finding[], depth: number): void => {
     for (const finding of findings) found[finding.property] ??= { ...finding, depth }
   }
-  const visit = (state: State, next: State[]): void => {
+  const visit = (state: State, next: State[], parent?: State): void => {
     generated++
-    if (!model.inside(state)) outside++
+    if (!isStored(model, state, parent)) outside++
     else if (!states.has(canonicalKey(state))) {
       states.set(canonicalKey(state), state)
       next.push(state)
@@ -66,8 +66,11 @@ export function referenceExplore(program: Program, maxStates: number = Number.PO
         if (counts) counts.taken++
         if (canonicalKey(after) !== canonicalKey(state)) effective.add(action)
         const failures = model.checkStep(state, after)
-        note(model.inside(after) ? failures : failures.filter(({ property }) => appliesToExits(program, property)), levels.length + 1)
-        visit(after, next)
+        note(
+          isStored(model, after, state) ? failures : failures.filter(({ property }) => appliesToExits(program, property)),
+          levels.length + 1,
+        )
+        visit(after, next, state)
       }
       for (const name of new Set(transitions.map(({ action }) => action))) {
         const counts = actions[name]
@@ -80,6 +83,15 @@ export function referenceExplore(program: Program, maxStates: number = Number.PO
   const slots = countValues(program, [...states.values()])
   const counts = { distinct: states.size, generated, depth: levels.length, levels, terminal, outside }
   return { states, ...counts, complete, actions, ineffective, slots, found }
+}
+
+/** A state outside the boundary is stored if it violates an invariant, unless its parent is another state outside. */
+export function isStored(model: Simulation, state: State, parent?: State): boolean {
+  const { keeps, tlc } = model.program
+  const isOutside = (one: State): boolean => keeps !== null && !model.observe(one, 'boundary', keeps.inside).result
+  const isBlocked =
+    tlc === null && parent !== undefined && isOutside(parent) && isOutside(state) && canonicalKey(parent) !== canonicalKey(state)
+  return !isBlocked && model.inside(state)
 }
 
 export function appliesToExits({ properties }: Program, name: string): boolean {

@@ -217,14 +217,17 @@ export class WasmTransitionCache implements HostCallbacks {
     })
   }
 
-  askInside(state: number, parent: number, group: number): number {
+  askInside(state: number, parent: number, parentId: number, group: number): number {
     const boundary = this.#check.space.boundary as Boundary
     const verdicts = this.#outsideVerdicts
+    this.#unpack(parent)
+    const ifViolated = boundary.blocks(this.#values) ? no : yes
     this.#unpack(state)
-    if (verdicts !== null && group >= 0) return verdicts.evaluate(group, this.#values, parent, this.#writeVerdict).length > 0 ? yes : no
+    if (verdicts !== null && group >= 0)
+      return verdicts.evaluate(group, this.#values, parentId, this.#writeVerdict).length > 0 ? ifViolated : no
     const reads: number[] = []
     const isInside = boundary.isInside(this.#values, reads)
-    const answer = isInside || boundary.admits(this.#values) ? yes : no
+    const answer = isInside ? yes : boundary.admits(this.#values) ? ifViolated : no
     return this.#tryWrite(() => {
       // Do not widen the key for a state outside the boundary. That would lower the hit rate for the far more numerous states inside.
       if (isInside || this.#boundaryCache?.covers(reads))
