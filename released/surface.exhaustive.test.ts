@@ -44,10 +44,10 @@ describe(`compatibility with ${release.version}`, () => {
   it.for(Object.entries(surface.replays))('the replay string of %s reproduces its failure', async ([name, replay]) => {
     const program = failingPrograms.find((candidate) => candidate.name === name)
     assert(program, `the program ${name} no longer exists`)
-    await expect(program.check({ replay })).rejects.toMatchObject({
-      replay: expect.any(String),
-      message: expect.stringMatching(program.symptom),
-    })
+    const failure = program.check({ replay })
+    await expect(failure).rejects.toMatchObject({ replay: expect.any(String), message: expect.stringMatching(program.symptom) })
+    // The search that replaces a stale string would find the failure too.
+    await expect(failure).rejects.not.toThrow(/whole\s+(search|catalogue)\s+ran/)
   })
 })
 
