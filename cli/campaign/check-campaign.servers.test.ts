@@ -118,7 +118,8 @@ describe('check with a campaign', () => {
       const ids = JSON.stringify([process.pid, process.ppid])
       let starts = 0
       // The first three runs are executed twice.
-      export default { nodes: 1, faults: [], start() { if (++starts === 7) for (fs.writeFileSync('ids', ids); ; ); } }`
+      const beforeRun = () => void (starts === 6 && fs.writeFileSync('ids', ids))
+      export default { nodes: 1, faults: [], beforeRun, start() { if (++starts === 7) for (;;); } }`
     const isRunning = (pid: number): boolean =>
       /^\s*[^Z\s]/.test(spawnSync('ps', ['-o', 'stat=', '-p', `${pid}`], { encoding: 'utf8' }).stdout)
 
