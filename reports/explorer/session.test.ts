@@ -38,7 +38,7 @@ const counter: Model = defineModel({
       },
     }),
   }),
-  properties: (on) => ({ small: on.always('x is small', (s) => s.x < 2) }),
+  properties: (on) => ({ small: on.always('x is small', (s) => s.x < 2 || s.x > 3) }),
   boundary: (s) => s.x < 4,
 })
 
