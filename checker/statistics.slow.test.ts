@@ -52,7 +52,7 @@ function defineCounter(declare: Declare): Model {
         },
       }),
     }),
-    properties: (on) => ({ bounded: on.always((s) => s.count <= 6) }),
+    properties: (on) => ({ bounded: on.always((s) => s.count <= 7) }),
   })
 }
 
