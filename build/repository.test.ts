@@ -87,12 +87,13 @@ interface Manifest {
 const manifest = JSON.parse(read('package.json')) as Manifest
 /**
  * Returns whether `file` may import the package `name` in a user's installation. Dependencies are allowed everywhere, and peer dependencies
- * only in their integration modules. Optional dependencies (database clients) are allowed only in `servers/`, the replayer and the job
- * queue, which load them on demand.
+ * only in their integration modules. Optional dependencies (database clients) are allowed only in `servers/`, the replayer, the job
+ * queue and the logins of a race search, which load them on demand.
  */
 const isInstalled = (name: string, file: string): boolean =>
   name in manifest.dependencies ||
-  (name in manifest.optionalDependencies && /^(servers|traces\/(replay|targets)|cli\/jobs)\//.test(file)) ||
+  (name in manifest.optionalDependencies &&
+    /^(servers\/|traces\/(replay|targets)\/|cli\/jobs\/|races\/adapters\/wire\/logins\.ts)/.test(file)) ||
   // The build bundles these and the report page's dependencies.
   [
     'zod',
