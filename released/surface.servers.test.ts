@@ -1,4 +1,5 @@
 /** Tests the records that need servers. The race programs must keep their operations, so that replay strings select the same schedules. */
+
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,6 +7,7 @@ import { afterAll, assert, expect, it, onTestFinished } from 'vitest'
 import { checkRaces } from '../api/races.ts'
 import { start } from '../cli/testing/process.ts'
 import { formatSkipNote, ProgramServers } from '../races/programs/testing/servers.ts'
+import { parseReplay } from '../races/search/replay-string.ts'
 import { redisSkipNote } from '../races/testing/redis.ts'
 import { copyRelease } from './inputs.ts'
 import { serverPrograms } from './programs.ts'
@@ -24,7 +26,7 @@ for (const [name, replay] of Object.entries(surface.races)) {
 
   it.skipIf(skipNote !== '')(`the replay string of ${version} reproduces the race in ${name}${skipNote}`, async () => {
     const search = servers.run(program, 'racy', (options) => checkRaces({ ...options, replay }))
-    await expect(search).rejects.toMatchObject({ replay, message: expect.stringMatching(program.symptom) })
+    await expect(search).rejects.toMatchObject({ replay: parseReplay(replay), message: expect.stringMatching(program.symptom) })
   })
 }
 
