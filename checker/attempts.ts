@@ -22,6 +22,7 @@ import type { Model } from './language/model.ts'
 import { type Program, program } from './language/program.ts'
 import { isLiveness } from './language/properties.ts'
 import { MismatchError } from './memo/tiers.ts'
+import { runUnwatched } from './outer/watch.ts'
 import { downgradeReason, type PlanContext, planSearch, type SearchPlan } from './plan.ts'
 import { prepareWithinLimits } from './preparation.ts'
 import { hasOpenProperty, ProofCompanion, type ProofSearch } from './proof-companion.ts'
@@ -122,7 +123,7 @@ function* searchAndAudit(instance: Program, plan: SearchPlan, options: CheckOpti
     const passed = claimsAbsence(result) ? reviewReturnedStrings(search.space.machine.values.terms.primitives, isExhaustive(result)) : []
     // Only effects check this, and a property may have run last.
     instance.registry.requireUnchangedConstants()
-    const audited = audit(search, result)
+    const audited = runUnwatched(() => audit(search, result))
     const warnings = [...(saved?.warnings ?? []), ...result.warnings, ...passed]
     return audited.isSearchInvalid ? { changes: dropped } : { result: { ...result, ...mergeCaveats([{ warnings }, audited]) } }
   } catch (error) {

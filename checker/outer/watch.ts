@@ -47,6 +47,17 @@ export function* watchOuterVariables<Y, R>(
   }
 }
 
+/** Runs model code on ordinary objects. It may change a constant of which a slot would hold a copy, and must then restore that. */
+export function runUnwatched<T>(run: () => T): T {
+  const { afterCall } = calls
+  calls.afterCall = null
+  try {
+    return run()
+  } finally {
+    calls.afterCall = afterCall
+  }
+}
+
 class Watch {
   readonly #instance: Program
   readonly #inspector: ClosureInspector
