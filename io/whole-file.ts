@@ -13,6 +13,8 @@ const load = createRequire(import.meta.url)
  */
 export function writeFileAtomically(path: string, text: string | Uint8Array, { flush = false }: { readonly flush?: boolean } = {}): void {
   const { sync: replaceFile } = load('write-file-atomic') as typeof import('write-file-atomic')
+  // Node ignores SIGXFSZ, so that a write beyond `ulimit -f` throws. The library's listener would leave the signal fatal.
+  if (process.listenerCount('SIGXFSZ') === 0) process.on('SIGXFSZ', () => {})
   // The library catches signals only while it writes, and would drop one that the event loop has not seen by then. The first of these two
   // turns may end before the loop polls for signals.
   const stopCatching = (load('signal-exit') as typeof import('signal-exit')).onExit(() => {})
