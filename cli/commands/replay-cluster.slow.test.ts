@@ -49,12 +49,14 @@ describe('replay of a Raft trace on the options of checkCluster', () => {
     expect([status, stdout]).toEqual([1, expect.stringMatching(/crashes[\s\S]*✗ reproduced: electionSafety is violated/)])
     expect(readFileSync(html, 'utf8')).toContain('preVoteResult')
     const replay = /--replay (\S+)/.exec(stdout)?.[1] as string
+    const brief = inFolder('brief.mjs')
+    writeFileSync(brief, `import nodes from '${pathToFileURL(correct)}'\nexport default { ...nodes, runs: 10 }`)
     const [again, fixed] = [
       await runCli(['replay', '--on', forgetful, '--replay', replay, '--json']),
-      await runCli(['replay', '--on', correct, '--replay', replay]),
+      await runCli(['replay', '--on', brief, '--replay', replay]),
     ]
     expect([again.status, JSON.parse(again.stdout)]).toMatchObject([1, { verdict: 'reproduced', property: 'electionSafety', replay }])
-    expect([fixed.status, fixed.stdout]).toEqual([3, expect.stringContaining('violates no property any more')])
+    expect([fixed.status, fixed.stdout]).toEqual([3, expect.stringContaining('violates no property any more, and neither')])
   })
 
   it('passes the correct library without a warning', async () => {

@@ -1,7 +1,7 @@
 /** Keeps the nodes of `start` from changing real files through `node:sqlite`, which bypasses `node:fs`. Programs have their own databases. */
 import type { AnyFunction, Patches } from '../../runtime/patches.ts'
 import type { Incarnation } from '../engine/simulator.ts'
-import { currentNode } from '../sandbox/context.ts'
+import { getEnteredNode } from '../sandbox/context.ts'
 import { simulateConstructor } from '../sandbox/node-resources.ts'
 import { type Database, loadSqlite, type Statement } from './native.ts'
 
@@ -40,7 +40,7 @@ export function guardRealDatabases(patches: Patches, refuse: (node: Incarnation,
   }
   const guard = <Target extends object>(target: Target, name: string, check: (node: Incarnation, self: Target, first: unknown) => void) => {
     const apply = (original: AnyFunction, self: Target, args: unknown[]): unknown => {
-      const node = currentNode()
+      const node = getEnteredNode()
       if (node !== undefined && node.simulator.roles === undefined) check(node, self, args[0])
       return Reflect.apply(original, self, args)
     }
