@@ -283,9 +283,9 @@ describe.skipIf(postgresSkipNote !== '')(`hidden writes on PostgreSQL${postgresS
     expect(warn).toHaveBeenCalledWith(expect.stringContaining('If the calls lock different rows there'))
   })
 
-  it('gives a function in C no commit step', async () => {
+  it('gives a function in C a commit step', async () => {
     const { schedules } = await runTwice("select lo_unlink(lo_from_bytea(0, 'a'))")
-    expect(schedules).toBe(2)
+    expect(schedules).toBe(6)
   })
 
   it('compares a materialized view that a call refreshes', async () => {
