@@ -12,12 +12,12 @@
  * @module
  */
 
+import { throwRedacted } from '../core/redact-error.ts'
 import { requireReplaceable, writeOutputFile } from '../io/output-file.ts'
 import { searchForRaces } from '../races/check-races.ts'
 import type { RaceOperationsOptions, RaceOperationsResult } from '../races/operations/options.ts'
 import type { GivenRaceOptions, RaceCalls, RaceOptions, RaceSearchResult } from '../races/options.ts'
 import type { RaceTimeline } from '../races/report.ts'
-import { throwRedacted } from '../races/secrets.ts'
 import { listCallerFiles } from '../runtime/caller-files.ts'
 
 export { controlled } from '../races/adapters/controlled.ts'
