@@ -11,7 +11,10 @@ export interface ScheduleDocument {
   readonly maelstrom: ScheduleVersion
   readonly workload: string
   readonly bin: string
+  /** The program's arguments. It is empty if they contain a secret. */
   readonly args: readonly string[]
+  /** Whether the arguments are left out, so that a replay must give them again. */
+  readonly needsArgs?: true | undefined
   readonly nodes: number
   readonly clients: number
   readonly clock: 'virtual' | 'real'
@@ -84,6 +87,7 @@ const schema: z.ZodType<ScheduleDocument> = z.object({
   workload: z.string(),
   bin: z.string(),
   args: z.array(z.string()),
+  needsArgs: z.literal(true).optional(),
   nodes: z.int().positive(),
   clients: z.int().positive(),
   clock: z.enum(['virtual', 'real']),

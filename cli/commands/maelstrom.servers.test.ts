@@ -50,8 +50,17 @@ describe('counterpoint maelstrom', () => {
     expect(schedule.steps).toEqual(JSON.parse(readFileSync(join(folder, 'stale.json'), 'utf8')).steps)
 
     const right = await maelstrom('--replay', 'stale.json', '--bin', example('lin-kv-proxy.mjs'), 'extra')
-    expect(right.stdout).toContain('warning: Program arguments have no effect with --replay')
     expect([right.status, right.stdout.includes('no violation')]).toEqual([0, true])
+  })
+
+  it('saves no argument of a program that has a password among them, and replays only with them', async () => {
+    const args = ['--', '--password', 'hunter2']
+    const bin = ['--bin', example('lin-kv-cached.mjs'), '--workload', 'lin-kv', '--nodes', '2', '--ops', '12']
+    const { stdout } = await maelstrom(...bin, '--out', 'secret.json', ...args)
+    expect(stdout).toContain('--replay secret.json -- --password "$PASSWORD"\n')
+    expect(stdout + readFileSync(join(folder, 'secret.json'), 'utf8')).not.toContain('hunter2')
+    expect(await maelstrom('--replay', 'secret.json')).toMatchObject({ status: 2, stderr: expect.stringContaining('give them again') })
+    expect((await maelstrom('--replay', 'secret.json', ...args)).status).toBe(1)
   })
 
   it('warns of fault budgets that no schedule used', async () => {

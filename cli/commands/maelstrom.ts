@@ -3,6 +3,7 @@
 import { Option } from 'commander'
 import { UserError } from '../../core/errors.ts'
 import { launcher } from '../../core/launcher.ts'
+import { referToSecretSettings } from '../../core/redact.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { readSchedule, writeSchedule } from '../../maelstrom/document.ts'
 import { strategies as maelstromStrategies } from '../../maelstrom/explorer.ts'
@@ -88,14 +89,11 @@ async function maelstrom(args: readonly string[], flags: Flags, baseIo: Io): Pro
   const writes: readonly OutputFile[] = [['--out', out, 'schedule']]
   const io = redirectForOutputs(baseIo, writes, json)
   validateOutputs(writes, [['schedule', flags.replay], ...programFiles(flags.bin, args)], io.cwd)
-  const found = await withProgress(io, json, ({ signal, showProgress: say }) =>
+  const result = await withProgress(io, json, ({ signal, showProgress: say }) =>
     runOrReplay(args, flags, io, { signal, onRun: ({ kind, count }) => say(progressText(kind, count)) }),
   )
-  const hasUnusedArguments = flags.replay !== undefined && args.length > 0
-  const unused = hasUnusedArguments ? ['Program arguments have no effect with --replay: the schedule file sets them.'] : []
-  const result: MaelstromResult = { ...found, warnings: [...found.warnings, ...unused] }
   if (out !== undefined && result.document !== null) saveText(writeSchedule(result.document), out, io)
-  const formatText = (printing: TextOutputOptions): string => formatResult(result, flags, printing)
+  const formatText = (printing: TextOutputOptions): string => formatResult(result, args, flags, printing)
   return reportResult({ ...result, isInterrupted: result.interrupted, document: toJsonDocument(result), formatText }, flags, io)
 }
 
@@ -117,7 +115,7 @@ function runOrReplay(
       throw new UserError('bad-option', `--${conflictingFlag} cannot be combined with --replay: the schedule file sets it`)
     const schedule = readSchedule(readText(replay, folder, 'a schedule saved with --out'), replay)
     validateOutputs([['--out', out, 'schedule']], programFiles(schedule.bin, schedule.args), folder)
-    return replayMaelstrom(schedule, { ...common, ...(bin === undefined ? {} : { bin }) })
+    return replayMaelstrom(schedule, { ...common, ...(bin === undefined ? {} : { bin }), ...(args.length > 0 && { args }) })
   }
   if (bin === undefined) throw new UserError('bad-option', 'no program given; add --bin PROGRAM, or --replay FILE')
   if (workload === undefined)
@@ -130,9 +128,10 @@ function programFiles(bin: string | undefined, args: readonly string[]): readonl
   return [bin, ...args].map((file): InputFile => ['program', file])
 }
 
-function formatResult(result: MaelstromResult, { out, replay }: Flags, printing: TextOutputOptions): string {
+function formatResult(result: MaelstromResult, args: readonly string[], { out, replay }: Flags, printing: TextOutputOptions): string {
   const lines = [showMaelstrom(result, { width: printing.width, colours: printing.colour }), warningsText(result.warnings, printing)]
-  if (result.document !== null && out !== undefined) lines.push(`replay: ${launcher()} maelstrom --replay ${shellQuote(out)}\n`)
+  const omitted = result.document?.needsArgs ? referToSecretSettings(` -- ${args.map(shellQuote).join(' ')}`) : ''
+  if (result.document !== null && out !== undefined) lines.push(`replay: ${launcher()} maelstrom --replay ${shellQuote(out)}${omitted}\n`)
   else if (result.document !== null && replay === undefined) lines.push('to save this schedule and replay it, add --out FILE\n')
   return lines.join('')
 }
