@@ -2,6 +2,7 @@
  * Reads one direction of a TCP connection for the log, as HTTP/1 and WebSocket messages if it contains those. Each message is attached to
  * the latest segment that carries a part of it. Headers and masks are left out.
  */
+import { redact } from '../../core/redact.ts'
 import { type LoggedSegment, sourceLine } from '../engine/log.ts'
 import { formatBinary, isText, snapshotValue } from '../engine/values.ts'
 
@@ -10,6 +11,8 @@ type Parser<Result = void> = Generator<void, Result>
 
 const startLinePattern = /^(?:([A-Z-]+ \S+) HTTP\/1\.[01]\r\n|HTTP\/1\.[01] (\d{3}))/
 const maxShownBytes = 4096
+/** The length up to which a redacted body is read. It is enough for a secret that begins in the shown part, such as a private key. */
+const maxReadBytes = maxShownBytes + 8192
 const closeOpcode = 8
 const controlFrames: Readonly<Record<number, string>> = { [closeOpcode]: 'close', 9: 'ping', 10: 'pong' }
 
@@ -21,6 +24,8 @@ interface OpenMessage {
   /** The line of code that began the message. */
   readonly source: string | undefined
   body: Buffer
+  /** The body without secrets. */
+  redacted: Buffer
   segment: LoggedSegment | null
   /** The sender's event that last added to the message. */
   event: number
@@ -118,18 +123,23 @@ export class StreamDecoder {
   }
 
   #begin(title: string, placeholder: string | undefined): void {
-    this.#message = { title, placeholder, source: this.source, body: Buffer.alloc(0), segment: null, event: this.#event }
-    this.#append(Buffer.alloc(0))
+    const body = Buffer.alloc(0)
+    this.#message = { title, placeholder, source: this.source, body, redacted: body, segment: null, event: this.#event }
+    this.#append(body)
   }
 
   /** Extends the current message, and moves it to the current segment. */
   #append(bytes: Buffer): void {
     const message = this.#message
-    if (message.body.length <= maxShownBytes) message.body = Buffer.concat([message.body, bytes])
+    if (bytes.length > 0 && message.redacted.length <= maxReadBytes) {
+      message.body = Buffer.concat([message.body, bytes])
+      const encoding = isText(cutBody(message.body)) ? 'utf8' : 'latin1'
+      message.redacted = Buffer.from(redact(message.body.toString(encoding)), encoding)
+    }
     message.segment?.messages.pop()
     message.segment = this.#segment
     message.event = this.#event
-    const body = message.placeholder ?? formatBody(message.body)
+    const body = message.placeholder ?? formatBody(message.redacted)
     this.#segment.label = `part of ${message.title || 'a message'}`
     this.#segment.messages.push({ text: `${message.title} ${body}`.trim() || '(blank)', [sourceLine]: message.source })
   }
@@ -158,10 +168,15 @@ function findPlaceholder(head: string): string | undefined {
   return /^content-type: *multipart/m.test(head) ? '(multipart)' : undefined
 }
 
-function formatBody(body: Buffer): string {
+/** Returns the part of a body that is shown. */
+function cutBody(body: Buffer): Buffer {
   let end = Math.min(body.length, maxShownBytes)
   // Do not cut a character of UTF-8.
   while (end > maxShownBytes - 3 && (body[end] ?? 0) >> 6 === 0b10) end--
-  const shown = body.subarray(0, end)
-  return `${isText(shown) ? shown.toString().replace(/\s*\n\s*/g, ' ') : formatBinary(shown)}${end < body.length ? '…' : ''}`
+  return body.subarray(0, end)
+}
+
+function formatBody(body: Buffer): string {
+  const shown = cutBody(body)
+  return `${isText(shown) ? shown.toString().replace(/\s*\n\s*/g, ' ') : formatBinary(shown)}${shown.length < body.length ? '…' : ''}`
 }
