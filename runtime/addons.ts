@@ -54,24 +54,28 @@ const completionHook = createHook({
   },
 })
 
+/** Calls `visit` with the exports of each addon that is loaded now, or before `patches` is restored. */
+export function visitAddons(patches: Patches, visit: (exports: Record<string, AnyFunction>) => void): void {
+  const { _cache: cache, _extensions: loaders } = Module as unknown as ModuleLoader
+  for (const file of Object.keys(cache)) if (file.endsWith('.node')) visit(Object(cache[file]?.exports))
+  patches.replace(loaders, '.node', (load) => (module, file) => {
+    load(module, file)
+    visit(Object(module.exports))
+  })
+}
+
 /**
  * Patches the addons that are loaded now or later. `followAddonResource` requires it.
  * @param isUnderTest returns whether the callbacks of the running code may need a gate
  */
 export function patchAddons(patches: Patches, isUnderTest: () => boolean): void {
-  const { _cache: cache, _extensions: loaders } = Module as unknown as ModuleLoader
-  const patchExports = (exports: Record<string, AnyFunction>): void => {
+  visitAddons(patches, (exports) => {
     for (const [name, { value, configurable }] of Object.entries(Object.getOwnPropertyDescriptors(exports))) {
       // Classes must keep their identity.
       if (typeof value !== 'function' || !configurable || /^[A-Z]/.test(name)) continue
       const apply: typeof callAddon = (...call) => (isUnderTest() ? callAddon(...call) : Reflect.apply(...call))
       patches.replace(exports, name, (original) => new Proxy(original, { apply }))
     }
-  }
-  for (const file of Object.keys(cache)) if (file.endsWith('.node')) patchExports(Object(cache[file]?.exports))
-  patches.replace(loaders, '.node', (load) => (module, file) => {
-    load(module, file)
-    patchExports(Object(module.exports))
   })
   patches.onRestore(() => {
     completionHook.disable()

@@ -22,6 +22,7 @@ import { simulateNetwork } from './network.ts'
 import { simulateTimeline } from './performance-timeline.ts'
 import { realProcess, simulateProcess } from './process.ts'
 import { findProcess } from './program-process.ts'
+import { guardRealAddons } from './real-addons.ts'
 import { guardRealFiles } from './real-files.ts'
 import { simulateTimers } from './timers.ts'
 import { UnboundAddresses } from './unbound-addresses.ts'
@@ -276,6 +277,15 @@ export class Sandbox {
       (node, database) => refuse(describeChange(node, database)),
       () => warn('node:sqlite'),
     )
+    guardRealAddons(patches, (node, database) =>
+      refuse(
+        describeChange(
+          node,
+          database,
+          'a native addon cannot be simulated, so use disk, node:sqlite in programs, or a synchronous database in memory',
+        ),
+      ),
+    )
     const { readFileSync } = fs
     simulateMethods(patches, fs, {
       readFileSync: (_, ...args: unknown[]) => {
@@ -287,8 +297,11 @@ export class Sandbox {
   }
 }
 
-function describeChange(node: Incarnation, what: string): UserError {
-  const remedy = 'run the nodes as programs, each of which has its own files, or use disk'
+function describeChange(
+  node: Incarnation,
+  what: string,
+  remedy = 'run the nodes as programs, each of which has its own files, or use disk',
+): UserError {
   return new UserError('impure', `checkCluster: ${nameOf(node)} was stopped from changing ${what}; ${remedy}`)
 }
 

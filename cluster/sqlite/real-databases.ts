@@ -4,12 +4,7 @@ import type { Incarnation } from '../engine/simulator.ts'
 import { getEnteredNode } from '../sandbox/context.ts'
 import { simulateConstructor } from '../sandbox/node-resources.ts'
 import { type Database, loadSqlite, type Statement } from './native.ts'
-
-const commentsAndQuotes = /--.*|\/\*[\s\S]*?\*\/|'[^']*'|"[^"]*"|`[^`]*`/g
-const writingSql =
-  /\b(insert|update|delete|replace\s+into|create|drop|alter|vacuum|reindex|analyze)\b|\b(journal_mode|user_version|application_id)\s*[=(]/i
-/** Matches the statements that create a file from any connection. */
-const creatingSql = /\battach\b(?!\s+(database\s+)?:memory:)|\bvacuum\b[^;]*\binto\b/i
+import { findChange, findFile, isInMemory, type QueryRow } from './sql-changes.ts'
 
 /**
  * @param refuse throws, and gets a noun phrase for the database
@@ -23,20 +18,14 @@ export function guardRealDatabases(patches: Patches, refuse: (node: Incarnation,
   /** The connection of each statement that was prepared during the check. Node does not reveal that of any other. */
   const connections = new WeakMap<Statement, Database>()
 
-  const refuseIfFile = (node: Incarnation, database: Database | undefined): void => {
-    if (database === undefined) refuse(node, 'a SQLite database through a statement that was prepared before the check')
-    // The third column is the path, which is empty for a database in memory.
-    const path = prepare
-      .call(database, 'pragma database_list')
-      .all()
-      .map((row) => Object.values(row)[2])
-      .find(Boolean)
-    if (path !== undefined) refuse(node, `the SQLite database ${path}`)
+  const queryOn = (database: Database | undefined): QueryRow | undefined => database && ((sql) => prepare.call(database, sql).get())
+  const refuseIfFile = (node: Incarnation, database: Database): void => {
+    const change = findFile(queryOn(database))
+    if (change !== undefined) refuse(node, change)
   }
   const checkSql = (node: Incarnation, database: Database | undefined, sql: unknown): void => {
-    const words = String(sql).replace(commentsAndQuotes, (text) => (/^'(:memory:)?'$/.test(text) ? ' :memory: ' : ' '))
-    if (creatingSql.test(words)) refuse(node, 'the SQLite database of an ATTACH or a VACUUM INTO')
-    if (writingSql.test(words)) refuseIfFile(node, database)
+    const change = findChange(sql, queryOn(database))
+    if (change !== undefined) refuse(node, change)
   }
   const guard = <Target extends object>(target: Target, name: string, check: (node: Incarnation, self: Target, first: unknown) => void) => {
     const apply = (original: AnyFunction, self: Target, args: unknown[]): unknown => {
@@ -56,7 +45,7 @@ export function guardRealDatabases(patches: Patches, refuse: (node: Incarnation,
   })
   for (const name of ['run', 'get', 'all', 'iterate'])
     guard(sqlite.StatementSync.prototype, name, (node, statement) => {
-      // A statement of `refuseIfFile` has no connection either, but does not write.
+      // A statement of `queryOn` has no connection either, but does not write.
       checkSql(node, connections.get(statement), statement.sourceSQL)
     })
   guard(prototype, 'exec', checkSql)
@@ -64,7 +53,7 @@ export function guardRealDatabases(patches: Patches, refuse: (node: Incarnation,
   guard(sqlite, 'backup', (node) => refuse(node, 'the SQLite database of a backup'))
   simulateConstructor(patches, sqlite, 'DatabaseSync', (node, args, construct) => {
     const location = String(args[0])
-    if (node.simulator.roles !== undefined || /^$|:memory:|mode=memory/.test(location)) return construct(args)
+    if (node.simulator.roles !== undefined || isInMemory(location)) return construct(args)
     if (!Object(args[1]).readOnly && !/^file:.*[?&]mode=ro\b/.test(location))
       refuse(node, `the SQLite database ${location}, which it opened without readOnly`)
     onRead()
