@@ -112,7 +112,7 @@ async function bundle(format: 'esm' | 'cjs', entries: readonly string[], prefix:
     plugins: [
       preserveModuleUrls(),
       addNotices(),
-      format === 'cjs' && assignConstantExports(),
+      format === 'cjs' && [assignConstantExports(), compactChunks()],
       {
         name: 'locate-vendored',
         // Both module systems use the one copy outside dist/cjs/.
@@ -268,6 +268,19 @@ function assignConstantExports(): Plugin {
         constants.has(binding) ? `exports.${name} = ${binding};` : text,
       )
     },
+  }
+}
+
+/**
+ * Shortens a CommonJS chunk without moving any line. It drops annotations, abbreviates the names of imported chunks, and removes the tabs
+ * with which the bundler indents. The sources indent with spaces, so their multi-line strings do not change. The bundled models stay as they
+ * are, because the explorer shows their source text.
+ */
+function compactChunks(): Plugin {
+  return {
+    name: 'compact-chunks',
+    renderChunk: (code, { fileName }) =>
+      fileName.startsWith('models/') ? null : code.replace(/^\t+|\/\* @__PURE__ \*\/ /gm, '').replace(/\brequire_c(?=\d+\b)/g, '$$c'),
   }
 }
 
