@@ -4,7 +4,9 @@ import { parseAst } from 'vitest/node'
 import * as checker from '../checker/index.ts'
 import * as properties from '../properties/index.ts'
 import * as assertions from './assert.ts'
+import * as drivers from './drivers.ts'
 import * as fastCheck from './fast-check.ts'
+import * as histories from './histories.ts'
 import * as races from './races.ts'
 import * as traces from './traces.ts'
 import './vitest.ts'
@@ -18,13 +20,19 @@ interface Parameter {
   readonly left?: Parameter
 }
 
-const functionsWithOptions = Object.entries({ ...checker, ...properties, ...traces, ...fastCheck, ...races }).flatMap(
-  ([name, exported]) => {
-    if (typeof exported !== 'function') return []
-    const at = parametersOf(exported).findIndex((parameter) => /^(options|definition|shape|reading|kind)$/.test(parameter))
-    return at < 0 ? [] : [[name, exported as Called, at] as const]
-  },
-)
+const functionsWithOptions = Object.entries({
+  ...checker,
+  ...properties,
+  ...traces,
+  ...histories,
+  ...drivers,
+  ...fastCheck,
+  ...races,
+}).flatMap(([name, exported]) => {
+  if (typeof exported !== 'function') return []
+  const at = parametersOf(exported).findIndex((parameter) => /^(options|definition|shape|reading|kind)$/.test(parameter))
+  return at < 0 ? [] : [[name, exported as Called, at] as const]
+})
 
 describe('an unknown option', () => {
   it.each(functionsWithOptions)('is rejected by %s', async (_, exported, at) => {

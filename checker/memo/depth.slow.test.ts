@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { check, defineModel, type Json, processes } from '../index.ts'
 
-it('refuses a local of a process that nests without bound', { tags: 'slow' }, () => {
+it('refuses a local of a process that nests without bound', () => {
   const model = defineModel({
     name: 'list',
     about: 'A process prepends to a linked list',
