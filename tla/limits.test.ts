@@ -37,6 +37,10 @@ describe('excessive nesting', () => {
     expect(() => checkSpecification([], "x' = x", invariant)).toThrow(/Test\.tla:6:\d+: this is nested too deeply/)
   })
 
+  it('of the conjuncts of an action is refused with a location', { tags: 'slow' }, () => {
+    expect(() => checkSpecification([], `${'x > 0 /\\ '.repeat(20_000)}x' = x`, 'TRUE')).toThrow(/Test\.tla:5:9: .* thousands of conjuncts/)
+  })
+
   it('of a value is refused at the action that builds it', () => {
     const model = specification("VARIABLE x\nInit == x = {}\nNext == x' = {x}\nInv == TRUE", configuration)
     expect(() => check(model)).toThrow('Test.tla:5:14: this value is nested more than 500 levels deep')
@@ -71,5 +75,30 @@ describe('forty operators that each call their predecessor twice', { tags: 'slow
   it('may be called from a recursion', () => {
     const sum = ['RECURSIVE Sum(_)', 'Sum(n) == IF n = 0 THEN 0 ELSE D40((Sum(n - 1) % 7) + 1) + D40(n)']
     expect(checkSpecification([...defineLayers('a'), ...sum], "x' = x", 'Sum(3 * x) = 88')).toEqual(['holds', 1])
+  })
+})
+
+describe('forty junctions of a predecessor with itself', { tags: 'slow' }, () => {
+  const defineLayers = (bottom: string, junction: string): string[] => [
+    `D0 == ${bottom}`,
+    ...repeat(40, (i) => `D${i + 1} == D${i} ${junction} D${i}`),
+  ]
+
+  it.each([
+    ['an invariant', defineLayers('x = 1', '/\\'), "x' = x", 'D40', 'holds'],
+    ['a guard', defineLayers('x = 1', '/\\'), "(D40 /\\ x' = 2) \\/ x' = x", 'x < 2', 'violated'],
+    ['the next-state action', defineLayers("x' = x", '\\/'), 'D40', 'x = 1', 'holds'],
+  ])('are checked in %s', (_, layers, next, invariant, verdict) => {
+    expect(checkSpecification(layers, next, invariant)).toContain(verdict)
+  })
+
+  it('keep the steps of a call that is not split', () => {
+    const layers = ["D0(a) == a = 14 /\\ x' = 2", ...repeat(14, (i) => `D${i + 1}(a) == D${i}(a) \\/ D${i}(a + 1)`)]
+    expect(checkSpecification(layers, "D14(0) \\/ x' = x", 'x = 1')).toContain('violated')
+  })
+
+  it.each(['/\\', '\\/'])('are refused with a location in a temporal formula, if they are %s', (junction) => {
+    const body = ['VARIABLE x', 'Init == x = 1', "Next == x' = x", ...defineLayers('<>(x = 1)', junction)].join('\n')
+    expect(() => check(specification(body, 'INIT Init NEXT Next PROPERTY D40'))).toThrow(/Test\.tla:\d+:\d+: this temporal formula expands/)
   })
 })

@@ -18,6 +18,7 @@ import { claimsOf, type TemporalClaim } from './semantics/formulas.ts'
 import { splitInvariant } from './semantics/invariants.ts'
 import { storeFromValues, TlaMachine } from './semantics/machine.ts'
 import type { Formula, Scope } from './semantics/scope.ts'
+import { Splitting } from './semantics/splitting.ts'
 import { type Cells, Storage, type StoredState } from './semantics/store.ts'
 import { TemporalTranslator } from './semantics/temporal.ts'
 import { ValueRules } from './semantics/value-rules.ts'
@@ -190,8 +191,9 @@ export class Specification {
 
   /** Infers the ranges of set variables from type invariants such as `open \subseteq Clients`. */
   #findRanges(): void {
+    const splitting = new Splitting(this.#compiler, 'and')
     const look = (formula: Formula): void => {
-      const { body, scope, fresh } = expandInvariant(this.#compiler, formula)
+      const { body, scope, fresh } = expandInvariant(this.#compiler, formula, splitting)
       if (body.kind === 'and') for (const part of body.parts) look({ body: part, scope, fresh })
       if (body.kind !== 'name' || !['\\in', '\\subseteq'].includes(body.name)) return
       const [element, set] = body.args as [Expression, Expression]
@@ -568,7 +570,7 @@ export class Specification {
   /** Returns the alternatives of a fairness condition's action, or null if its subscript omits a variable. */
   alternativesIn({ steps, ...formula }: Extract<TemporalClaim, { kind: 'fair' }>): readonly Alternative[] | null {
     if (steps.kind !== 'angle' || this.#uncoveredVariables({ ...formula, body: steps.variables }).length > 0) return null
-    return alternativesOf(this.#compiler, formula, { name: '', args: [] })
+    return alternativesOf(this.#compiler, formula, '')
   }
 }
 

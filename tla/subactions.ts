@@ -4,11 +4,12 @@
  * A subaction consists of the disjuncts that share a name and arguments.
  */
 import { choose } from '../checker/index.ts'
+import { getOrMake } from '../core/get-or-make.ts'
 import { emptyLabel, indexOfLabel, type OutcomeLabel, type OutcomeLabels } from './outcome-labels.ts'
 import type { TlcRuntime } from './runtime/runtime.ts'
 import type { ActionCompiler } from './semantics/actions.ts'
 import { type Alternative, alternativesOf } from './semantics/alternatives.ts'
-import { type Continuation, FailedAssert, failure } from './semantics/code.ts'
+import { type Continuation, FailedAssert, failure, withLocation } from './semantics/code.ts'
 import type { Compiler } from './semantics/expressions.ts'
 import { withClearedSlots } from './semantics/locals.ts'
 import type { TlaMachine } from './semantics/machine.ts'
@@ -63,11 +64,9 @@ interface Context {
 /** Returns the subactions of Next, grouped by operator name. */
 export function compileSubactions(next: Formula, context: Context): ReadonlyMap<string, readonly Subaction[]> {
   const byName = new Map<string, Map<string, Alternative[]>>()
-  for (const alternative of alternativesOf(context.compiler, next, { name: 'Next', args: [] })) {
-    const named = byName.get(alternative.name) ?? new Map<string, Alternative[]>()
-    byName.set(alternative.name, named)
-    const args = alternative.args.join(', ')
-    named.set(args, [...(named.get(args) ?? []), alternative])
+  for (const alternative of alternativesOf(context.compiler, next, 'Next')) {
+    const named = getOrMake(byName, alternative.name, () => new Map<string, Alternative[]>())
+    getOrMake(named, alternative.args.join(', '), (): Alternative[] => []).push(alternative)
   }
   return new Map([...byName].map(([name, instances]) => [name, [...instances.values()].map((all) => compileSubaction(all, context))]))
 }
@@ -97,7 +96,7 @@ function compileSubaction(
       (then, guard) => search.search(guard.body, guard.scope, 'now', then),
       search.search(body, scope, 'now', end(body.place)),
     )
-    return withClearedSlots(machine, fresh, go)
+    return withLocation(body.place, withClearedSlots(machine, fresh, go))
   })
   const isChoice = alternatives.length > 1 || choices.count > before
   // A search undoes its assignments unless it throws, so the array can be reused.

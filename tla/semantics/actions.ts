@@ -24,6 +24,7 @@ import { applyFunction, type TlaMachine, unchangedMarker } from './machine.ts'
 import { compilePatch } from './patches.ts'
 import { isUnrolling, unrollCall } from './recursion.ts'
 import { type Binding, lateLocals, type Mode, type Operator, type Scope } from './scope.ts'
+import { Splitting } from './splitting.ts'
 import { aliasedVariable, canUnfoldCall, mentionsNextState, primedVariable } from './variables.ts'
 
 /** The nondeterministic choices on the current branch of the search. They distinguish the successors of one action. */
@@ -60,11 +61,13 @@ export class ActionCompiler {
   readonly #applying: Set<Binding> = new Set()
   /** Whether the last inlined call of each operator had a choice point, and an assignment. */
   readonly #callCounts: WeakMap<Operator, { readonly chooses: boolean; readonly assigns: boolean }> = new WeakMap()
+  readonly #conjunctions: Splitting
   readonly #unchangedRuns: WeakMap<Continuation, UnchangedRun> = new WeakMap()
 
   constructor(compiler: Compiler) {
     this.#compiler = compiler
     this.#machine = compiler.machine
+    this.#conjunctions = new Splitting(compiler, 'and')
   }
 
   /**
@@ -249,6 +252,8 @@ export class ActionCompiler {
     if (binding === composition) return this.#compose(left as Expression, right as Expression, scope, then)
     if (binding.kind === 'operator') {
       if (binding.isRecursive) return this.#recursive(binding, e, scope, mode, then)
+      // A search takes a stack frame for each conjunct, and a test does not.
+      if (this.#conjunctions.isLarge(e, scope) && this.#isPredicate(e, scope, mode)) return this.#test(e, scope, mode, then)
       return this.#callUnlessLarge(binding, e, scope, mode, then)
     }
     // In an initial predicate, an operator argument or LET definition can also assign variables.

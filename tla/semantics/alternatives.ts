@@ -9,6 +9,7 @@ import type { Compiler } from './expressions.ts'
 import { splitTuple } from './locals.ts'
 import type { Candidates } from './machine.ts'
 import type { Binding, Code, Formula, Scope } from './scope.ts'
+import { Splitting } from './splitting.ts'
 import { mentionsNextState } from './variables.ts'
 
 /** One disjunct of the next-state action, before it is compiled. */
@@ -37,15 +38,28 @@ interface EnclosingPath extends Pick<Alternative, 'name' | 'args'>, Partial<Pick
 /** The most combinations of values for which a quantifier is expanded. A larger one is enumerated in each state. */
 const elementsMax = 1024
 
+/** The state of splitting one action. */
+interface ActionSplit {
+  readonly compiler: Compiler
+  readonly splitting: Splitting
+  /** The operators without parameters whose steps are all among the alternatives so far. */
+  readonly covered: Set<Binding>
+}
+
 /**
  * Splits an action into alternatives.
  *
- * @param path the name, arguments and guards inherited from the enclosing expressions
+ * @param name the name of the alternatives that are in no operator
  */
-export function alternativesOf(compiler: Compiler, { body: e, scope, fresh }: Formula, path: EnclosingPath): Alternative[] {
+export function alternativesOf(compiler: Compiler, action: Formula, name: string): Alternative[] {
+  return splitAction({ compiler, splitting: new Splitting(compiler, 'or'), covered: new Set() }, action, { name, args: [] })
+}
+
+function splitAction(split: ActionSplit, { body: e, scope, fresh }: Formula, path: EnclosingPath): Alternative[] {
+  const { compiler, splitting, covered } = split
   const { inputs = [] } = path
   const go = (body: Expression, at = scope, more: readonly number[] = [], further: Partial<typeof path> = {}): Alternative[] =>
-    alternativesOf(compiler, { body, scope: at, fresh: [...fresh, ...more] }, { ...path, ...further })
+    splitAction(split, { body, scope: at, fresh: [...fresh, ...more] }, { ...path, ...further })
   if (e.kind === 'or') return e.parts.flatMap((part) => go(part))
   const isMovable = e.kind === 'and' && !compiler.machine.hasSideEffects
   const isAction = (part: Expression): boolean => mentionsNextState(part, scope) || compiler.code(part, scope, 'now').level === 2
@@ -86,6 +100,8 @@ export function alternativesOf(compiler: Compiler, { body: e, scope, fresh }: Fo
   if (e.kind === 'name' && e.name !== '=' && e.name !== '\\in') {
     const { binding } = compiler.resolve(e, scope)
     if (binding.kind === 'operator' && !binding.isRecursive) {
+      if (splitting.stopsAt(e, scope)) return covered.has(binding) ? [] : [leaf({ body: e, scope, fresh }, { ...path, name: binding.name })]
+      if (e.args.length === 0 && !path.guards?.length && !compiler.machine.hasSideEffects) covered.add(binding)
       const inner = bindArguments(compiler, binding, e.args, scope, e.place)
       if (e.isSelection) return go(binding.body, inner.scope, inner.fresh)
       const parameters = binding.parameters.flatMap(({ name, arity }, i) => {

@@ -95,7 +95,8 @@ export class UnassignedReadError extends UserError {}
 export function addLocation(error: unknown, place: SourcePlace): unknown {
   if (error instanceof TlaAssertError) return new FailedAssert('bad-model', `${placeText(place)}: ${error.message}`)
   if (error instanceof UnassignedVariableError) return new UnassignedReadError('bad-model', `${placeText(place)}: ${error.message}`)
-  if (isStackOverflow(error)) return failure(place, 'the recursion is too deep; check that it terminates')
+  if (isStackOverflow(error))
+    return failure(place, 'the recursion is too deep; check that it terminates, and that no action has thousands of conjuncts')
   return error instanceof TlaEvaluationError ? failure(place, error.message) : error
 }
 

@@ -8,6 +8,7 @@ import type { Expression } from '../syntax/tree.ts'
 import { shapeOf } from './action-identity.ts'
 import { constantBounds } from './alternatives.ts'
 import { expandDefinition } from './calls.ts'
+import { failure } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { Formula, Scope } from './scope.ts'
 
@@ -36,6 +37,8 @@ type ClaimForm =
       readonly steps: Expression
     } & Formula)
 
+export const maxSubformulas = 100_000
+
 /** Splits a temporal formula into its conjuncts. */
 export function claimsOf(compiler: Compiler, formula: Formula): TemporalClaim[] {
   const { body: e, scope, fresh } = formula
@@ -43,12 +46,16 @@ export function claimsOf(compiler: Compiler, formula: Formula): TemporalClaim[] 
   if (!isTemporal(compiler, e, scope)) return [{ kind: 'begins', ...formula }]
   switch (e.kind) {
     case 'and':
-      return e.parts.flatMap((part) => claimsOf(compiler, at(part)))
+      return splitConjunction(e, (part) => claimsOf(compiler, at(part)))
     case 'or': {
-      const each = e.parts.map((part) => claimsOf(compiler, at(part)))
-      if (each.length === 1) return each.flat()
-      if (each.length > 2 || each.some(({ length }) => length !== 1)) break
-      const [states, steps] = each.flat().sort((a, b) => (a.kind < b.kind ? -1 : 1))
+      if (e.parts.length > 2) break
+      const left = claimsOf(compiler, at(e.parts[0] as Expression))
+      if (e.parts.length === 1) return left
+      // Splitting both sides of every disjunction would take exponential time for operators that each call their predecessor twice.
+      if (left.length !== 1 || (left[0]?.kind !== 'alwaysEventually' && left[0]?.kind !== 'takes')) break
+      const right = claimsOf(compiler, at(e.parts[1] as Expression))
+      if (right.length !== 1) break
+      const [states, steps] = [...left, ...right].sort((a, b) => (a.kind < b.kind ? -1 : 1))
       if (states?.kind === 'alwaysEventually' && states.steps === null && steps?.kind === 'takes') return [{ ...states, steps }]
       break
     }
@@ -117,6 +124,17 @@ export function claimsOf(compiler: Compiler, formula: Formula): TemporalClaim[] 
   return [{ kind: 'temporal', ...formula }]
 }
 
+/** Returns the claims of all parts of a conjunction, or throws if there are too many. */
+function splitConjunction(
+  { parts, place }: Extract<Expression, { kind: 'and' | 'or' }>,
+  split: (part: Expression) => TemporalClaim[],
+): TemporalClaim[] {
+  const claims = parts.flatMap(split)
+  if (claims.length > maxSubformulas)
+    throw failure(place, `this temporal formula expands to more than ${maxSubformulas} conjuncts; simplify it`)
+  return claims
+}
+
 /** Returns whether a formula is a state predicate under a sequence of `[]` and `<>`. */
 function hasStatePredicateInside(compiler: Compiler, formula: Formula): boolean {
   const { body } = formula
@@ -170,7 +188,7 @@ function alwaysClaims(compiler: Compiler, formula: Formula): TemporalClaim[] {
     if (isStatePredicate(compiler, inner)) return [{ kind: 'alwaysEventually', steps: null, ...at(body.body) }]
   }
   if (!isTemporal(compiler, body, scope)) return [{ kind: 'always', ...open }]
-  if (body.kind === 'and') return body.parts.flatMap((part) => alwaysClaims(compiler, at(part)))
+  if (body.kind === 'and') return splitConjunction(body, (part) => alwaysClaims(compiler, at(part)))
   if (body.kind === 'forall') {
     const bound = constantBounds(compiler, body, scope, true)
     if (bound !== null)

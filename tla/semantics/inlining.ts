@@ -11,7 +11,7 @@ import type { Operator } from './scope.ts'
  * The largest operator that is inlined at once. Few handwritten ones exceed the limit `ahead` of the search. A deferred call inlines less,
  * because the search may reach many such calls.
  */
-const inlinedSizeMax = { ahead: 20_000, deferred: 100 } as const
+export const inlinedSizeMax = { ahead: 20_000, deferred: 100 } as const
 /** The largest operator for which JavaScript is generated. The generator cannot defer a call. */
 const generatedSizeMax = 200_000
 

@@ -10,6 +10,7 @@ import { noLocals, tryEvaluate, withLocation } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { VariablePart } from './parts.ts'
 import type { Code, Formula } from './scope.ts'
+import { Splitting } from './splitting.ts'
 
 /** The most parts into which an invariant is split. With more, the lookups cost more than they save. */
 const partsMax = 1000
@@ -26,6 +27,7 @@ export function splitInvariant(
   partsOf: (variable: number) => VariablePart,
 ): ReadonlyMap<string, () => boolean> {
   const parts = new Map<string, () => boolean>()
+  const splitting = new Splitting(compiler, 'and')
   const labelCounts = new Map<string, number>()
   const put = (label: string, test: () => boolean): void => {
     const duplicates = labelCounts.get(label) ?? 0
@@ -44,7 +46,7 @@ export function splitInvariant(
     }
   }
   const add = (label: string, given: Formula): void => {
-    const open = expandInvariant(compiler, given)
+    const open = expandInvariant(compiler, given, splitting)
     const { body, scope, fresh } = open
     if (body.kind === 'and') for (const part of body.parts) add(label, { body: part, scope, fresh })
     else if (body.kind === 'forall') addEach(label, { body, scope, fresh })

@@ -12,6 +12,7 @@ import type { Operand } from '../values/value.ts'
 import { noLocals, tryEvaluate } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { Binding, Formula, Scope } from './scope.ts'
+import { Splitting } from './splitting.ts'
 
 /**
  * Returns the CHOOSE expressions in the formulas, which are symmetric in every evaluation in which none of these has a tie. Returns
@@ -121,11 +122,12 @@ export function findOrderDependence(
 /**
  * Returns the parts of a next-state action on which each named action depends. It descends as `alternativesOf` does, but leaves quantifiers
  * unexpanded, since an alternative for one model value is not symmetric by itself. A disjunct counts for every operator that encloses it,
- * and the quantified sets and arguments on the way count for all actions.
+ * and the quantified sets and arguments on the way count for all actions, as does a call that is too large to split.
  */
 export function splitNextByAction(compiler: Compiler, next: Formula): ReadonlyMap<string, readonly Formula[]> {
   const shared: Formula[] = []
   const byName = new Map<string, Formula[]>()
+  const splitting = new Splitting(compiler, 'or')
   const visit = (e: Expression, scope: Scope, names: readonly string[]): void => {
     const share = (parts: readonly Expression[]): number => shared.push(...parts.map((body) => ({ body, scope, fresh: [] })))
     const binding = e.kind === 'name' ? tryEvaluate(() => compiler.resolve(e, scope).binding) : null
@@ -135,6 +137,11 @@ export function splitNextByAction(compiler: Compiler, next: Formula): ReadonlyMa
       share(e.bounds.flatMap(({ set }) => set ?? []))
       visit(e.body, scope.with(e.bounds.flatMap((bound) => bound.names.flat()).map((name) => [name, boundPlaceholder])), names)
     } else if (e.kind === 'name' && binding?.kind === 'operator' && !binding.isRecursive) {
+      if (splitting.stopsAt(e, scope)) {
+        share([e])
+        for (const name of names) getOrMake(byName, name, () => [])
+        return
+      }
       share([...e.args, ...e.path.flatMap(({ args }) => args)])
       visit(binding.body, binding.scope.with(binding.parameters.map(({ name }) => [name, boundPlaceholder])), [...names, binding.name])
     } else if (binding?.kind === 'expression') visit(binding.body, binding.scope, names)

@@ -7,7 +7,7 @@ import { constantBounds } from './alternatives.ts'
 import { bindArguments, expandDefinition } from './calls.ts'
 import { failure } from './code.ts'
 import type { Compiler } from './expressions.ts'
-import { fairnessPredicatesOf, type TemporalClaim } from './formulas.ts'
+import { fairnessPredicatesOf, maxSubformulas, type TemporalClaim } from './formulas.ts'
 import type { Formula } from './scope.ts'
 
 /** Compiles the parts of a temporal formula that contain no temporal operator. */
@@ -22,7 +22,6 @@ export interface PredicateCompiler {
 
 const [truth, falsity] = [ltl.and([]), ltl.or([])]
 const maxUnrolledDepth = 200
-const maxSubformulas = 100_000
 
 export class TemporalTranslator {
   readonly #compiler: Compiler
