@@ -36,6 +36,11 @@ describe('the schedule file format', () => {
     ['a trace of a model', '{"schema": 1}', /^a.json: maelstrom is not valid in a Maelstrom schedule/],
     ['an unknown step', writeSchedule(document).replace('"heal"', '"help"'), /^a.json: steps.7.do is not valid in a Maelstrom schedule/],
     ['a negative time advance', writeSchedule(document).replace('500', '-500'), /^a.json: steps.8.ms is not valid in a Maelstrom schedule/],
+    [
+      'a deep value',
+      `{"steps": [{"value": ${'['.repeat(10_000)}${']'.repeat(10_000)}}]}`,
+      /^a.json: steps.0.value: found values nested more/,
+    ],
   ])('rejects %s, naming the location', (_, text, message) => {
     expect(() => readSchedule(text, 'a.json')).toThrow(message)
   })

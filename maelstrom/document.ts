@@ -1,6 +1,7 @@
 /** The file format of a saved schedule. It holds the violation and everything needed to replay it, except the program itself. */
 import { z } from 'zod'
 import { UserError } from '../checker/index.ts'
+import { deepDocumentMessage, findDeepPath } from '../core/document-depth.ts'
 import { launcher } from '../core/launcher.ts'
 import { normalizeText } from '../io/text-file.ts'
 import type { Value } from '../properties/index.ts'
@@ -63,6 +64,8 @@ export function readSchedule(text: string, where: string): ScheduleDocument {
   } catch {
     throw new UserError('bad-trace', `${where}: not valid JSON; ${remedy}`)
   }
+  const deepPath = findDeepPath(data)
+  if (deepPath !== null) throw new UserError('bad-trace', `${where}: ${deepPath.slice(0, 3).join('.')}: ${deepDocumentMessage}; ${remedy}`)
   const parsed = schema.safeParse(data)
   if (parsed.success) return parsed.data
   const path = parsed.error.issues[0]?.path.join('.') || 'the document'

@@ -130,3 +130,20 @@ describe('readTrace', () => {
     expect(readError(withField('steps', [null]))).toContain('steps[0]: expected object, received null')
   })
 })
+
+describe('the nesting of a trace', () => {
+  const header = { schema: 2, model: 'm', constants: {}, bugs: [], strategy: 'bfs', seed: null, property: 'p', kind: 'always', message: '' }
+  const writeNested = (open: string, close: string, levels: number): string =>
+    JSON.stringify({ ...header, initial: { x: '@' }, steps: [] }).replace('"@"', `${open.repeat(levels)}0${close.repeat(levels)}`)
+
+  it('may be that of the deepest value of a state', () => {
+    expect(readTrace(writeNested('{"~map":[[0,', ']]}', 500), 'trace.json').initial).toHaveProperty('x')
+  })
+
+  it.each([
+    ['[', ']'],
+    ['{"~map":[', ']}'],
+  ])('is refused with a path at 10,000 levels of %s', (open, close) => {
+    expect(() => readTrace(writeNested(open, close, 10_000), 'trace.json')).toThrow(/^trace.json: initial.x\S+: found values nested more/)
+  })
+})

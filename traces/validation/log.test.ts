@@ -133,3 +133,8 @@ it('translates the former name of a constant in a header', () => {
   const { header } = readLog('{"model": "pool", "constants": {"needs": 2}}\n{"action": "ask"}', 'x')
   expect(header.constants).toEqual({ perRequest: 2 })
 })
+
+it('rejects a deeply nested value, naming its line', () => {
+  const deep = `{"state":{"x":${'['.repeat(10_000)}${']'.repeat(10_000)}}}`
+  expect(errorOf(() => readLog(`${event}\n${deep}`, 'run.jsonl'))).toMatch(/^run.jsonl:2: found values nested more than 1024 levels/)
+})

@@ -5,6 +5,7 @@
 
 import { z } from 'zod'
 import { type Json, UserError } from '../../checker/index.ts'
+import { deepDocumentMessage, findDeepPath } from '../../core/document-depth.ts'
 import { thrownText } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
 import { normalizeText } from '../../io/text-file.ts'
@@ -123,6 +124,7 @@ function parseLine(content: string, location: string): object {
     const why = thrownText(error).replace(/\s+/g, ' ')
     throw badLogError(location, `not valid JSON (${why}); if the log is truncated here, remove the line`)
   }
+  if (findDeepPath(data) !== null) throw badLogError(location, `${deepDocumentMessage}; flatten the value`)
   if (typeof data === 'object' && data !== null && !Array.isArray(data)) return data
   throw badLogError(location, 'not an event; write an object such as {"action": "timeout", "args": [0]}')
 }

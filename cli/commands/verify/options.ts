@@ -2,6 +2,7 @@
 
 import { InvalidArgumentError } from 'commander'
 import type { VerifyFileOptions, VerifyTransactionsOptions, VerifyWorkloadOptions } from '../../../api/histories.ts'
+import { findDeepPath } from '../../../core/document-depth.ts'
 import { isHistoryError } from '../../../core/history-error.ts'
 import { suggest } from '../../../core/names.ts'
 import { keyOf } from '../../../core/value.ts'
@@ -139,12 +140,15 @@ export function parseGraphPath(path: string): string {
 function parseJsonValue(text: string): Value {
   try {
     const value = JSON.parse(text) as Value
-    // Throws for a number that overflows to Infinity, such as 1e999.
-    keyOf(value)
-    return value
+    if (findDeepPath(value) === null) {
+      // Throws for a number that overflows to Infinity, such as 1e999.
+      keyOf(value)
+      return value
+    }
   } catch {
     throw new InvalidArgumentError(`Expected JSON, such as 0, null, "text" or {"x": 0}.`)
   }
+  throw new InvalidArgumentError('The value is nested too deeply; flatten it.')
 }
 
 /** Parses one `--fail` argument, `MEANING` or `OPERATION=MEANING`, and merges it with the previous ones. */
