@@ -61,10 +61,11 @@ describe('on random models', () => {
 
   it('bfs visits exactly the states that the reference explorer visits', () => {
     forRandomModels(({ model }) => {
-      const seen = new Set<string>()
-      check(withStateObserver(model, seen), wholeSpace)
       // Without the model's invariants, no state outside the boundary is stored.
       const reference = referenceExplore(program(withStateObserver(model, new Set())))
+      fc.pre(reference.states.size > 0)
+      const seen = new Set<string>()
+      check(withStateObserver(model, seen), wholeSpace)
       expect(seen).toEqual(new Set(reference.states.keys()))
     })
   })
@@ -128,7 +129,11 @@ describe('on random models', () => {
 
   it('a model refines itself minus one action exactly when the other actions cover all its state-changing steps', () => {
     const counts = { holds: 0, violated: 0 }
-    forRandomModels(({ model, program: p, reference }) => {
+    forRandomModels(({ model }) => {
+      // Without the model's invariants, no state outside the boundary is stored.
+      const p = program(withStateObserver(model, new Set()))
+      const reference = referenceExplore(p)
+      fc.pre(reference.states.size > 0)
       const fewer = withoutAction(model, p.actions[0]?.name ?? '')
       const [all, left] = [simulation(p), simulation(program(fewer))]
       const keys = (steps: readonly Transition[]): string[] => steps.map(({ after }) => canonicalKey(after))

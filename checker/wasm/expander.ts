@@ -287,7 +287,7 @@ export class WasmExpander implements Expander {
       askSuccessors: (map, state) => answerUnlessHalted(0, () => cache().askSuccessors(map >>> 0, state >>> 0)),
       askArguments: (part, value) => cache().askArguments(part >>> 0, value),
       askOperation: (operation, value) => cache().askOperation(operation, value),
-      askInside: (state, parent, id, group) => answerUnlessHalted(0, () => cache().askInside(state >>> 0, parent >>> 0, id >>> 0, group)),
+      askInside: (state, parent, group) => answerUnlessHalted(0, () => cache().askInside(state >>> 0, parent >>> 0, group)),
       askMayEnd: (state) => answerUnlessHalted(0, () => cache().askMayEnd(state >>> 0)),
       askCommute: (a, b) => cache().askCommute(a, b),
       askVerdict: (state, id, place) => {

@@ -29,7 +29,7 @@ export interface HostCallbacks {
   askSuccessors(map: Address, state: Address): Address
   askArguments(part: Address, value: number): Address
   askOperation(operation: number, value: number): number
-  askInside(state: Address, parent: Address, parentId: number, group: number): number
+  askInside(state: Address, parent: number, group: number): number
   askMayEnd(state: Address): number
   askCommute(a: number, b: number): number
   askVerdict(state: Address, id: number, place: number): number

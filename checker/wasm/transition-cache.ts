@@ -217,17 +217,18 @@ export class WasmTransitionCache implements HostCallbacks {
     })
   }
 
-  askInside(state: number, parent: number, parentId: number, group: number): number {
+  /**
+   * Returns 0 for a state outside that violates an invariant, so that JavaScript expands its parent. Whether such a state is stored depends on
+   * that parent, so steps that lead to it do not commute, and sleep sets would lose it.
+   */
+  askInside(state: number, parent: number, group: number): number {
     const boundary = this.#check.space.boundary as Boundary
     const verdicts = this.#outsideVerdicts
-    this.#unpack(parent)
-    const ifViolated = boundary.blocks(this.#values) ? no : yes
     this.#unpack(state)
-    if (verdicts !== null && group >= 0)
-      return verdicts.evaluate(group, this.#values, parentId, this.#writeVerdict).length > 0 ? ifViolated : no
+    if (verdicts !== null && group >= 0) return verdicts.evaluate(group, this.#values, parent, this.#writeVerdict).length > 0 ? 0 : no
     const reads: number[] = []
     const isInside = boundary.isInside(this.#values, reads)
-    const answer = isInside ? yes : boundary.admits(this.#values) ? ifViolated : no
+    const answer = isInside ? yes : boundary.admits(this.#values) ? 0 : no
     return this.#tryWrite(() => {
       // Do not widen the key for a state outside the boundary. That would lower the hit rate for the far more numerous states inside.
       if (isInside || this.#boundaryCache?.covers(reads))

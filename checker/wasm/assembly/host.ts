@@ -7,7 +7,7 @@ export declare function askSuccessors(map: usize, state: usize): usize
 export declare function askArguments(part: usize, value: u32): usize
 export declare function askOperation(operation: u32, value: u32): u32
 /** Returns 2 if a successor of `parent` must be stored, and 1 if not. `group` is the verdict map that missed, or -1 if the boundary's did. */
-export declare function askInside(state: usize, parent: usize, parentId: u32, group: i32): u32
+export declare function askInside(state: usize, parent: u32, group: i32): u32
 export declare function askMayEnd(state: usize): u32
 export declare function askCommute(a: u32, b: u32): u32
 /** Checks the properties in a state, and returns nonzero on a violation or witness. `group` is the first verdict map that missed. */

@@ -225,7 +225,7 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
           }
           if (answer === 0) {
             if (!isFirst) return id - from
-            answer = askInside(scratchState, state, id, missed)
+            answer = askInside(scratchState, id, missed)
             if (answer === 0) return 0
           }
           if (answer === 1) {
