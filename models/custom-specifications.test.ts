@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { check, defineModel, monitor } from '../checker/index.ts'
-import { defineSpec, history, register, type Spec, sessions } from '../properties/index.ts'
+import { sessions } from '../properties/in-models/sessions.ts'
+import { defineSpec, history, register, type Spec } from '../properties/index.ts'
 
 const firstKey = defineSpec<Record<string, number>>({
   name: 'first-key',

@@ -18,8 +18,6 @@ import { operationText, shortened } from '../../properties/operation-text.ts'
 import { algorithmLabel } from './algorithm-label.ts'
 import { verdictText } from './verdict-text.ts'
 
-export { type OperationsOptions, showOperations } from '../../properties/drawing/picture-operations.ts'
-
 /** The options of `showConsistency`. */
 export interface ConsistencyTextOptions {
   /** The file name to display. */
@@ -147,7 +145,6 @@ function drawConflict(
   const plain = key === undefined ? drawn : drawn.map((operation) => ({ ...operation, key: undefined }))
   const rows = operationRows(plain, {
     width: options.width,
-    colours: options.colours ?? false,
     core: new Set(conflict.map(({ id }) => id)),
     ...(failing === null ? {} : { mark: new Set([failing.id]) }),
   })

@@ -2,9 +2,14 @@ import { stripVTControlCharacters } from 'node:util'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
-import { textWidth } from '../../core/text/text.ts'
+import { renderLines, textWidth } from '../../core/text/text.ts'
 import { arbitraryOperations, buildOperations } from '../testing/timeline-operations.ts'
-import { showOperations } from './picture-operations.ts'
+import { operationRows } from './picture-operations.ts'
+
+const showOperations = (
+  operations: Parameters<typeof operationRows>[0],
+  options: Parameters<typeof operationRows>[1] & { colours?: boolean },
+) => renderLines(operationRows(operations, options), options.colours ?? false)
 
 const stale = buildOperations(
   [0, 'write', 1, 1, 0, 3],

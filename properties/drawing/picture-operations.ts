@@ -3,40 +3,27 @@
  * requested width and is readable without colour.
  */
 import { sortBy } from '../../core/collections.ts'
-import { badHistoryOption } from '../../core/history-options.ts'
-import { validateOptions } from '../../core/options.ts'
-import { renderLines, type Style, type StyledText, span, textWidth, visible } from '../../core/text/text.ts'
+import { type Style, type StyledText, span, textWidth, visible } from '../../core/text/text.ts'
 import { unbreakable, wrapKeepingPhrases } from '../../core/text/unbreakable-text.ts'
 import { operationText, shortened } from '../operation-text.ts'
 import type { Operation } from '../spec.ts'
 import { type Band, type Bar, type BarWidth, isOpen, layOut } from './picture-layout.ts'
 
-export interface OperationsOptions {
+interface RowOptions {
   /** The maximum width in columns; 80 by default. */
   readonly width?: number
-  /** Whether to use ANSI colours; false by default. They carry no extra information. */
-  readonly colours?: boolean
   /** The IDs of the failing operations, which are marked with `✗`. */
   readonly mark?: ReadonlySet<number>
   /** The IDs of the operations that cannot be ordered together, which are drawn with heavy lines. By default all are drawn alike. */
   readonly core?: ReadonlySet<number>
-}
-
-/** The minimum width of a timeline, in columns. Smaller requests are raised to it. */
-export const widthMin = 40
-
-/** Returns the timeline as text, or an empty string if there are no operations. */
-export function showOperations(operations: readonly Operation[], options: OperationsOptions = {}): string {
-  validateOptions('showOperations', options, { width: true, colours: true, mark: true, core: true }, badHistoryOption)
-  return renderLines(operationRows(operations, options), options.colours ?? false)
-}
-
-interface RowOptions extends OperationsOptions {
   /** Formats an operation in at most `width` characters. */
   readonly textOf?: (operation: Operation, width: number) => string
   /** The trace step of each call or return, indexed like the events. If present, each band has an axis of step numbers. */
   readonly steps?: readonly number[]
 }
+
+/** The minimum width of a timeline, in columns. Smaller requests are raised to it. */
+export const widthMin = 40
 
 /** Returns the timeline and its legend as styled lines. */
 export function operationRows(

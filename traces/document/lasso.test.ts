@@ -3,7 +3,7 @@ import { type CheckOptions, cell, check, defineModel, isUserError, type Model } 
 import { peterson, tokenRing } from '../../models/index.ts'
 import { showTrace } from '../drawing/show.ts'
 import { type TraceDocument, writeTrace } from './format.ts'
-import { minimize, minimizingResult } from './minimize.ts'
+import { minimize, minimizeFindings } from './minimize.ts'
 import { readTrace } from './read-trace.ts'
 import { replay } from './replay.ts'
 
@@ -75,7 +75,7 @@ describe('a lasso', () => {
   it('is unchanged by minimization if it is already minimal', () => {
     expect(minimize(peterson, politeness)).toEqual({ ...politeness, part: null })
     const result = check(peterson, { bugs: ['after-you'], strategy: 'dfs', properties: ['process0GetsIn'] })
-    const { value } = [...drain(minimizingResult(peterson, result))].at(-1) as { value: typeof result }
+    const value = ([...drain(minimizeFindings(peterson, result))].at(-1) as { value: { result: typeof result } }).value.result
     expect(value.violations).toEqual(result.violations.map((violation) => ({ ...violation, trace: { ...violation.trace, part: null } })))
     expect(value.properties['process0GetsIn']?.message).toBe(politeness.message)
   })

@@ -8,7 +8,7 @@ import { counters, election } from '../testing/models.ts'
 import { type NamedStep, pathOf, walkTo } from '../testing/paths.ts'
 import { randomModel } from '../testing/random-model.ts'
 import type { TraceDocument } from './format.ts'
-import { minimize, minimizeFindings, minimizing, minimizingResult } from './minimize.ts'
+import { minimize, minimizeFindings, minimizing } from './minimize.ts'
 import { replay } from './replay.ts'
 
 /** Tests by plain replay whether a trace runs and establishes its claim. */
@@ -229,10 +229,10 @@ describe('minimization', () => {
 
   it('minimizes every counterexample of a check result and updates its property results', () => {
     const result = check(election, { bugs: ['votes-twice'], strategy: 'random', maxViolations: 3 })
-    const run = minimizingResult(election, result)
+    const run = minimizeFindings(election, result)
     let next = run.next()
     while (!next.done) next = run.next()
-    const { violations, properties } = next.value
+    const { violations, properties } = next.value.result
     expect(violations).toHaveLength(3)
     for (const { trace, depth, message } of violations) {
       expectMinimal(election, trace)

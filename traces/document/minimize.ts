@@ -62,17 +62,12 @@ export function* minimizing(model: Model, trace: TraceDocument): Generator<numbe
   return (yield* minimizeTrace(model, trace, Number.POSITIVE_INFINITY)).result
 }
 
-/** Minimizes every counterexample (or the witness) in a check result. Yields progress like `minimizing`. */
-export function* minimizingResult(model: Model, result: CheckResult): Generator<number, CheckResult, 'stop' | undefined> {
-  return (yield* minimizeFindings(model, result, Number.POSITIVE_INFINITY)).result
-}
-
 /** Returns whether one of the reported traces need not be shortest. */
 export function needsMinimization(result: CheckResult): boolean {
   return reportedFindings(result).some(({ trace }) => trace.strategy !== 'bfs' || isInferred(result))
 }
 
-/** Like `minimizingResult`, but gives each trace a budget of `maxWork` interpreted steps. */
+/** Minimizes every counterexample (or the witness) in a check result, each within `maxWork` interpreted steps. Yields progress like `minimizing`. */
 export function* minimizeFindings(
   model: Model,
   result: CheckResult,

@@ -1,6 +1,6 @@
 /** Dispatches a history to the checker for operations, transactions or workload invariants, based on the options or else on its content. */
 
-import type { AnyVerdict, TransactionModel, VerifyFileOptions, VerifyTransactionsOptions } from '../../../api/histories.ts'
+import type { AnyVerdict, TransactionModel, VerifyTransactionsOptions } from '../../../api/histories.ts'
 import { pick } from '../../../core/collections.ts'
 import { UserError } from '../../../core/errors.ts'
 import type { LimitOptions } from '../../../core/history-options.ts'
