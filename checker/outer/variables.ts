@@ -31,6 +31,8 @@ interface Contents {
 
 /** The most members that a variable may reach before a check. A larger one is taken for a constant table, and is not watched. */
 const sizeMax = 5000
+/** The most members that a variable may reach later. A larger one is taken for a cache, whose copies would fill the heap. */
+const grownSizeMax = 100_000
 
 const identifiers = /(?<![\w$.])[A-Za-z_$][\w$]*|(?<=\.\.\.)[A-Za-z_$][\w$]*/g
 /** Matches an assignment or an increment. One of the groups has the variable's name, or a pattern that contains it. */
@@ -66,8 +68,9 @@ export class OuterVariables {
     })
   }
 
-  save(variable: OuterVariable): SavedValue {
-    return this.#save(this.#read(variable), Number.POSITIVE_INFINITY, new Set()) as SavedValue
+  /** Returns `null` if the variable has grown too large. */
+  save(variable: OuterVariable): SavedValue | null {
+    return this.#save(this.#read(variable), grownSizeMax, new Set())
   }
 
   hasChanged(variable: OuterVariable): boolean {

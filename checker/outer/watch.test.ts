@@ -127,3 +127,10 @@ describe('a model is accepted with', () => {
     ).toBe('holds')
   })
 })
+
+it('neither copies nor empties a cache that has grown large', () => {
+  const cache = new Map<number, Uint8Array>()
+  const model = createModel({ first: 'if (!cache.has(i)) cache.set(i, new Uint8Array(50e6))', scope: { cache } })
+  expect(check(model).verdict).toBe('holds')
+  expect(cache.size).toBe(2)
+})

@@ -13,7 +13,7 @@ import { ClosureInspector } from './closures.ts'
 import { listParts, type ModelPart, type SampledStep, sampleSteps } from './dependence.ts'
 import { type OuterVariable, OuterVariables, restoreValue, type SavedValue } from './variables.ts'
 
-/** The values of all variables at one time. */
+/** The values of the variables at one time, without those that were too large. */
 type Values = ReadonlyMap<OuterVariable, SavedValue>
 
 /** The most times during a search at which the values are saved. Each follows the first change of a variable. */
@@ -109,7 +109,11 @@ class Watch {
     const isNewConstant = (object: object): boolean => constants.has(object) && !all.some(({ initial }) => initial.contents.has(object))
     if ([...last.values()].some(({ contents }) => [...contents.keys()].some(isNewConstant))) return
     const restore = (values: Values, variables: readonly OuterVariable[]): void => {
-      for (const variable of variables) restoreValue(values.get(variable) as SavedValue, setters.get(variable))
+      for (const variable of variables) {
+        // A variable without a last value could not get it back.
+        const saved = last.has(variable) ? values.get(variable) : undefined
+        if (saved !== undefined) restoreValue(saved, setters.get(variable))
+      }
     }
     const runWith = (part: ModelPart, values: Values, variables: readonly OuterVariable[]): string => {
       restore(last, all)
@@ -153,7 +157,12 @@ class Watch {
   }
 
   #save(): Values {
-    return new Map(this.#variables.all.map((variable) => [variable, this.#variables.save(variable)]))
+    const values = new Map<OuterVariable, SavedValue>()
+    for (const variable of this.#variables.all) {
+      const saved = this.#variables.save(variable)
+      if (saved !== null) values.set(variable, saved)
+    }
+    return values
   }
 
   #createError({ label }: ModelPart, names: readonly string[]): UserError {
