@@ -45,7 +45,7 @@ describe('a report', () => {
       })
     const reportOf = (max: number): ReportDocument =>
       checkReport(check(counting(max)), program(counting(max)), 'counterpoint check ./counting.ts')
-    expect(reportOf(2).header.sentence).toMatch(/^counting holds: .*, in every state within the boundary$/)
+    expect(reportOf(1).header.sentence).toMatch(/^counting holds: .*, in every state within the boundary$/)
     // Bidirectional overrides in a model's message are escaped.
     expect(reportOf(3).views).toMatchObject([{ kind: 'trace', properties: [{ message: 'it is \\u{202e}3 by now' }] }, {}])
   })

@@ -2,7 +2,6 @@
  * Draws the objects that occur more than once in a state. The encoding stores the first occurrence, and refers to it by its path. That
  * path changes when an array shifts, so drawings show copies instead, and diffs compare only their contents.
  */
-import { isEqual } from '../../core/collections.ts'
 import type { Json } from '../../core/json.ts'
 import { containsTag, tags, unescapeKey } from '../../core/value-tags.ts'
 import { aliasOf, aliasTag, findAnchor, isRecord, type JsonRecord, parseValue } from './tagged-values.ts'
@@ -11,7 +10,7 @@ import { aliasOf, aliasTag, findAnchor, isRecord, type JsonRecord, parseValue } 
 const ellipsis: Json = { [tags.literal]: '…' }
 
 export function isOmitted(value: Json | undefined): boolean {
-  return isEqual(value, ellipsis)
+  return value !== undefined && isRecord(value) && value[tags.literal] === '…'
 }
 
 /** Replaces each reference with a copy of its object. If that object has references itself, which may form a cycle, the copy is shallow. */
