@@ -62,8 +62,7 @@ describe('on random models', () => {
   it('bfs visits exactly the states that the reference explorer visits', () => {
     forRandomModels(({ model }) => {
       // Without the model's invariants, no state outside the boundary is stored.
-      const reference = referenceExplore(program(withStateObserver(model, new Set())))
-      fc.pre(reference.states.size > 0)
+      const reference = exploreInside(program(withStateObserver(model, new Set())))
       const seen = new Set<string>()
       check(withStateObserver(model, seen), wholeSpace)
       expect(seen).toEqual(new Set(reference.states.keys()))
@@ -132,8 +131,7 @@ describe('on random models', () => {
     forRandomModels(({ model }) => {
       // Without the model's invariants, no state outside the boundary is stored.
       const p = program(withStateObserver(model, new Set()))
-      const reference = referenceExplore(p)
-      fc.pre(reference.states.size > 0)
+      const reference = exploreInside(p)
       const fewer = withoutAction(model, p.actions[0]?.name ?? '')
       const [all, left] = [simulation(p), simulation(program(fewer))]
       const keys = (steps: readonly Transition[]): string[] => steps.map(({ after }) => canonicalKey(after))
@@ -347,6 +345,13 @@ function cachedReference(source: string, p: Program): ReferenceResult | string {
   const found = referenceCache.get(source) ?? attempt(() => referenceExplore(p, statesMax))
   referenceCache.set(source, found)
   return found
+}
+
+/** Explores a program without invariants, and skips the case if its boundary then leaves no initial state. */
+function exploreInside(p: Program): ReferenceResult {
+  const found = attempt(() => referenceExplore(p))
+  fc.pre(found !== 'bad-model')
+  return found as ReferenceResult
 }
 
 /** Returns the result of `run`, or the code of the user error that it throws. */
