@@ -20,7 +20,7 @@ import { connectsLazily, isMockSocket } from './mock-socket.ts'
 import { isPublicAddress } from './public-address.ts'
 import { isSafeMethod } from './request-effect.ts'
 
-/** What is known about a client's socket. */
+/** The remote addresses of a client's socket, and the unsafe method that it will carry. */
 interface Destination {
   /** The method of an unsafe request that is about to use the socket. */
   method?: string

@@ -26,7 +26,7 @@ interface Lender extends SqlClient {
 }
 
 interface FailedLogin {
-  /** What the user can do, and why the login has failed, as the end of a message. */
+  /** The remedy and the cause of the failure, as the last clause of a message. */
   readonly advice: string
   /** Whether the environment has a password, so that the user expects the login to work. */
   readonly hasPassword: boolean
