@@ -1,5 +1,7 @@
 /** Reads and assigns the variables of closures through V8's inspector. A session on its own thread is synchronous, and opens no port. */
+
 import type { Runtime, Session } from 'node:inspector'
+import { getOrMake } from '../../core/get-or-make.ts'
 import { isUserFile } from '../language/calls/source-location.ts'
 
 export type Closure = (...given: never[]) => unknown
@@ -9,12 +11,21 @@ export type Setter = (value: unknown) => void
 const scriptUrls = new Map<string, string>()
 /** The name under which the inspector's expressions find the objects of this module. */
 const handOver = 'counterpoint.closures'
+/** Expressions run in the main context, and test runners have globals of their own, so a module carries the box. */
+const boxExpression = `process.getBuiltinModule('node:inspector')['${handOver}']`
+
+interface PrivateProperties {
+  /** The private fields, and the accessors, which have no value. */
+  readonly privateProperties?: readonly { readonly name: string; readonly value?: unknown }[]
+}
 
 export class ClosureInspector {
   readonly #session: Session
   /** The object through which values pass to and from the inspector, which itself returns only their IDs. */
   readonly #box: { value?: unknown } = {}
   readonly #boxId: string | undefined
+  /** The names of the private fields of a class, or of the instances of a prototype. */
+  readonly #privateNames: Map<object, readonly string[]> = new Map()
   readonly #scripts: Map<Closure, string | undefined> = new Map()
 
   /** Returns `null` where V8's inspector is missing or forbidden, as in Bun and under Node's permission model. Call `close` afterwards. */
@@ -27,17 +38,10 @@ export class ClosureInspector {
   }
 
   private constructor() {
-    const inspector = process.getBuiltinModule('node:inspector')
-    this.#session = new inspector.Session()
+    this.#session = new (process.getBuiltinModule('node:inspector').Session)()
     this.#session.connect()
-    // The expression runs in the main context, and test runners have globals of their own, so a module carries the box.
-    Reflect.set(inspector, handOver, this.#box)
-    try {
-      const expression = `process.getBuiltinModule('node:inspector')['${handOver}']`
-      this.#boxId = this.#post<Runtime.EvaluateReturnType>('Runtime.evaluate', { expression }).result.objectId
-    } finally {
-      Reflect.deleteProperty(inspector, handOver)
-    }
+    const expression = boxExpression
+    this.#boxId = this.#withBox(() => this.#post<Runtime.EvaluateReturnType>('Runtime.evaluate', { expression })).result.objectId
     this.#session.on('Debugger.scriptParsed', ({ params }) => scriptUrls.set(params.scriptId, params.url))
   }
 
@@ -61,6 +65,23 @@ export class ClosureInspector {
     this.#callOnBox('function (scopes) { this.value = scopes }', [{ objectId }])
     const scopes = Array.from(this.#box.value as ArrayLike<{ readonly object: Record<string, unknown> }>)
     return scopes.slice(0, -1).map(({ object }) => object)
+  }
+
+  /** Returns the private fields of an object, or `null` if they cannot be read, as when a class and its parent both have `#size`. */
+  readPrivateFields(object: object): (readonly [name: string, value: unknown])[] | null {
+    const names = getOrMake(this.#privateNames, typeof object === 'function' ? object : Object.getPrototypeOf(object), () => {
+      const parameters = { objectId: this.#identify(object), ownProperties: true }
+      const { privateProperties = [] } = this.#post<PrivateProperties>('Runtime.getProperties', parameters)
+      return privateProperties.flatMap(({ name, value }) => (value === undefined ? [] : name))
+    })
+    if (names.length === 0) return []
+    this.#evaluateOnBox([object], (box) => `${box} = { fields: [${names.map((name) => `${box}[0].${name}`)}] }`)
+    const { fields } = this.#box.value as { readonly fields?: readonly unknown[] }
+    return fields?.map((value, i) => [names[i] as string, value]) ?? null
+  }
+
+  writePrivateField(object: object, name: string, value: unknown): void {
+    this.#evaluateOnBox([object, value], (box) => `${box}[0].${name} = ${box}[1]`)
   }
 
   /**
@@ -98,6 +119,23 @@ export class ClosureInspector {
     return setters
   }
 
+  #withBox<T>(run: () => T): T {
+    const inspector = process.getBuiltinModule('node:inspector')
+    Reflect.set(inspector, handOver, this.#box)
+    try {
+      return run()
+    } finally {
+      Reflect.deleteProperty(inspector, handOver)
+    }
+  }
+
+  /** Evaluates an expression as the console does, which alone may name private fields. It runs at once, although the reply comes later. */
+  #evaluateOnBox(given: readonly unknown[], writeExpression: (box: string) => string): void {
+    this.#box.value = given
+    const parameters = { expression: `void (${writeExpression(`${boxExpression}.value`)})`, replMode: true }
+    this.#withBox(() => this.#session.post('Runtime.evaluate', parameters))
+  }
+
   #withDebugger(run: () => void): void {
     this.#post('Debugger.enable')
     try {
@@ -118,8 +156,8 @@ export class ClosureInspector {
     return internalProperties?.find((property) => property.name === name)?.value
   }
 
-  #identify(f: Closure): string | undefined {
-    this.#box.value = f
+  #identify(object: object): string | undefined {
+    this.#box.value = object
     return this.#callOnBox('function () { return this.value }', []).objectId
   }
 

@@ -1,6 +1,6 @@
 /**
  * Finds the **outer variables** of a model: those that its functions, and the user's functions that they reach, name outside themselves.
- * Their values can be saved, compared and restored. The insides of libraries and private fields are left alone.
+ * Their values can be saved, compared and restored. The insides of libraries are left alone.
  */
 import { types } from 'node:util'
 import { calls } from '../language/calls/call.ts'
@@ -25,6 +25,8 @@ export interface SavedValue {
 
 interface Contents {
   readonly properties: readonly (readonly [key: PropertyKey, value: unknown])[]
+  /** The private fields, or `null` if the object's class has none. */
+  readonly fields: readonly (readonly [name: string, value: unknown])[] | null
   /** The entries of a `Map` or `Set`. */
   readonly entries: readonly (readonly [key: unknown, value: unknown])[]
 }
@@ -33,6 +35,9 @@ interface Contents {
 const sizeMax = 5000
 /** The most members that a variable may reach later. A larger one is taken for a cache, whose copies would fill the heap. */
 const grownSizeMax = 100_000
+
+/** The cost of reading an object's private fields through the inspector, in members. */
+const privateFieldsSize = 50
 
 const identifiers = /(?<![\w$.])[A-Za-z_$][\w$]*|(?<=\.\.\.)[A-Za-z_$][\w$]*/g
 /** Matches an assignment or an increment. One of the groups has the variable's name, or a pattern that contains it. */
@@ -43,7 +48,12 @@ export class OuterVariables {
   readonly all: readonly OuterVariable[]
   readonly #inspector: ClosureInspector
 
-  constructor(inspector: ClosureInspector, roots: Iterable<unknown>) {
+  /** @param onFunction receives the source of each of the user's functions, and the values of the outer variables that it names */
+  constructor(
+    inspector: ClosureInspector,
+    roots: Iterable<unknown>,
+    onFunction: (source: string, named: ReadonlyMap<string, unknown>) => void,
+  ) {
     this.#inspector = inspector
     const functions = new Set([...roots].filter(isClosure))
     const found: Omit<OuterVariable, 'isAssigned'>[] = []
@@ -53,7 +63,9 @@ export class OuterVariables {
       if (!inspector.isUserCode(holder)) continue
       const source = Function.prototype.toString.call(holder)
       for (const [, ...groups] of source.matchAll(assignments)) for (const name of groups.join().match(/[\w$]+/g) ?? []) assigned.add(name)
-      for (const [name, value] of this.#listNamed(holder, source)) {
+      const named = this.#listNamed(holder, source)
+      onFunction(source, new Map(named))
+      for (const [name, value] of named) {
         if (!saved.has(value)) saved.set(value, this.#save(value, sizeMax, functions))
         const initial = saved.get(value)
         if (initial) found.push({ name, holder, initial })
@@ -76,8 +88,31 @@ export class OuterVariables {
   hasChanged(variable: OuterVariable): boolean {
     const { value, contents } = variable.initial
     if (!Object.is(this.#read(variable), value)) return true
-    for (const [object, before] of contents) if (!isSame(before, readContents(object))) return true
+    for (const [object, before] of contents) if (!isSame(before, this.#readAgain(object, before))) return true
     return false
+  }
+
+  /** Gives a variable a saved value again. Without a setter, it restores only the contents of the objects. */
+  restore({ value, contents }: SavedValue, setter: Setter | undefined): void {
+    setter?.(value)
+    for (const [object, saved] of contents) {
+      const current = this.#readAgain(object, saved)
+      if (isSame(saved, current)) continue
+      for (const [key] of current.properties) Reflect.deleteProperty(object, key)
+      for (const [key, member] of saved.properties) Reflect.set(object, key, member)
+      for (const [name, member] of saved.fields ?? []) this.#inspector.writePrivateField(object, name, member)
+      if (types.isMap(object)) {
+        Map.prototype.clear.call(object)
+        for (const [key, member] of saved.entries) Map.prototype.set.call(object, key, member)
+      } else if (types.isSet(object)) {
+        Set.prototype.clear.call(object)
+        for (const [element] of saved.entries) Set.prototype.add.call(object, element)
+      }
+    }
+  }
+
+  #readAgain(object: object, { fields }: Contents): Contents {
+    return readContents(object, fields && this.#inspector.readPrivateFields(object))
   }
 
   #read({ name, holder, isAssigned, initial }: OuterVariable): unknown {
@@ -111,13 +146,16 @@ export class OuterVariables {
       const owner: unknown = isClosure(object) ? object : Object.getPrototypeOf(object)?.constructor
       const isOwn = isClosure(owner) && this.#inspector.isUserCode(owner)
       if (isOwn) for (const method of listMethods(owner)) functions.add(method)
-      if (isOwn ? /\.#/.test(Function.prototype.toString.call(owner)) : !isBuiltInContainer(object, owner)) continue
+      if (!isOwn && !isBuiltInContainer(object, owner)) continue
+      const isPrivate = isOwn && hasPrivateMembers(owner)
+      const fields = isPrivate ? this.#inspector.readPrivateFields(object) : null
+      if (isPrivate && fields === null) continue
       if (size + countElements(object) > limit) return null
-      const own = readContents(object)
-      const members = [...own.properties.map(([, member]) => member), ...own.entries.flat()]
+      const own = readContents(object, fields)
+      const members = [...[...own.properties, ...(fields ?? [])].map(([, member]) => member), ...own.entries.flat()]
       // A library's factory has made such a record, and keeps the rest of its data in closures.
       if (!isOwn && own.properties.some(([, member]) => isClosure(member) && !this.#inspector.isUserCode(member))) continue
-      size += members.length
+      size += members.length + (isPrivate ? privateFieldsSize : 0)
       if (size > limit) return null
       if (!(isClosure(object) && members.length === 0)) contents.set(object, own)
       for (const member of members) pending.add(member)
@@ -126,39 +164,21 @@ export class OuterVariables {
   }
 }
 
-/** Gives a variable a saved value again. Without a setter, it restores only the contents of the objects. */
-export function restoreValue({ value, contents }: SavedValue, setter: Setter | undefined): void {
-  setter?.(value)
-  for (const [object, saved] of contents) {
-    const current = readContents(object)
-    if (isSame(saved, current)) continue
-    for (const [key] of current.properties) Reflect.deleteProperty(object, key)
-    for (const [key, member] of saved.properties) Reflect.set(object, key, member)
-    if (types.isMap(object)) {
-      Map.prototype.clear.call(object)
-      for (const [key, member] of saved.entries) Map.prototype.set.call(object, key, member)
-    } else if (types.isSet(object)) {
-      Set.prototype.clear.call(object)
-      for (const [element] of saved.entries) Set.prototype.add.call(object, element)
-    }
-  }
-}
-
 /** Reads the enumerable data properties of an object, an array's length and a collection's entries. It calls no getter. */
-function readContents(object: object): Contents {
+function readContents(object: object, fields: Contents['fields']): Contents {
   const properties = Object.keys(object).flatMap((key): Contents['properties'] => {
     const descriptor = Object.getOwnPropertyDescriptor(object, key) as PropertyDescriptor
     return 'value' in descriptor ? [[key, descriptor.value]] : []
   })
   if (Array.isArray(object)) properties.push(['length', object.length])
   const entries = types.isMap(object) ? Map.prototype.entries.call(object) : types.isSet(object) ? Set.prototype.entries.call(object) : []
-  return { properties, entries: [...entries] }
+  return { properties, fields, entries: [...entries] }
 }
 
 function isSame(one: Contents, other: Contents): boolean {
   const areSame = (pairs: Contents['entries'], others: Contents['entries']): boolean =>
     pairs.length === others.length && pairs.every(([key, value], i) => Object.is(key, others[i]?.[0]) && Object.is(value, others[i]?.[1]))
-  return areSame(one.properties, other.properties) && areSame(one.entries, other.entries)
+  return areSame(one.properties, other.properties) && areSame(one.fields ?? [], other.fields ?? []) && areSame(one.entries, other.entries)
 }
 
 function countElements(object: object): number {
@@ -171,6 +191,11 @@ function listMethods(owner: Closure): Closure[] {
   const parent: unknown = Object.getPrototypeOf(owner)
   const inherited = isClosure(parent) && parent.prototype !== undefined ? listMethods(parent) : []
   return [...descriptors.flatMap(({ value, get, set }) => [value, get, set]).filter(isClosure), ...inherited]
+}
+
+function hasPrivateMembers(owner: Closure): boolean {
+  const parent: unknown = Object.getPrototypeOf(owner)
+  return Function.prototype.toString.call(owner).includes('.#') || (isClosure(parent) && hasPrivateMembers(parent))
 }
 
 function isBuiltInContainer(object: object, owner: unknown): boolean {

@@ -32,7 +32,7 @@ function createModel({ outside = '', locals = '', first = '', second = '', invar
 const createStore = (): object =>
   compile('/app/store.js', 'let sold = 0; return { __esModule: true, isFull: () => sold > 0, sell() { sold = 1 } }')
 
-describe('a model is rejected by the name of', () => {
+describe('a model is rejected by the name of', { tags: 'slow' }, () => {
   const leaveIf = (condition: string): string => `if (${condition}) return 'done'`
   it.each<[string, Parts, string]>([
     ['an object', { outside: 'const db = { sold: 0 }', first: leaveIf('db.sold > 0'), second: 'db.sold = 1' }, 'db'],
@@ -61,6 +61,14 @@ describe('a model is rejected by the name of', () => {
       },
       'shop',
     ],
+    ...[
+      '#sold = 0; isFull() { return this.#sold > 0 } sell() { this.#sold = 1 }',
+      '#ids = new Set(); isFull() { return this.#ids.size > 0 } sell() { this.#ids.add(1) }',
+    ].map((members): [string, Parts, string] => [
+      `an instance with ${members.split(';')[0]}`,
+      { outside: `const shop = new (class { ${members} })()`, first: leaveIf('shop.isFull()'), second: 'shop.sell()' },
+      'shop',
+    ]),
     ['a variable of another module', { scope: { store: createStore() }, first: leaveIf('store.isFull()'), second: 'store.sell()' }, 'sold'],
     [
       'the variable that matters, and not of a counter',
@@ -101,6 +109,14 @@ describe('a model is accepted with', () => {
         invariant: 's.object === null || s.object === get()',
       },
     ],
+    [
+      'a memo table in private fields',
+      {
+        outside:
+          'const squares = new (class { #size = 0; #table = []; get(n) { while (this.#size <= n) this.#table.push(this.#size++ ** 2); return this.#table[n] } })()',
+        second: 's.n += squares.get(i + 1)',
+      },
+    ],
     ['a scratch variable', { outside: 'let sum = 0; const add = (n) => { sum += n }', second: 'sum = 0; add(s.n); add(i); s.n = sum' }],
     ['a log that nothing reads', { outside: 'const log = []', first: 'log.push(i)' }],
     [
@@ -133,4 +149,38 @@ it('neither copies nor empties a cache that has grown large', () => {
   const model = createModel({ first: 'if (!cache.has(i)) cache.set(i, new Uint8Array(50e6))', scope: { cache } })
   expect(check(model).verdict).toBe('holds')
   expect(cache.size).toBe(2)
+})
+
+describe('a failure message', () => {
+  const parts = { second: 's.n++' }
+  const helpers = {
+    'an alternative': `const isLow = (s) => s.n < 2 || \`\${s.n} is too high\``,
+    'a conditional': "function isLow(s) { return s.n < 2 ? true : 'too high (really' }",
+    'an early return': "function isLow(s) { if (s.n > 1) return 'too high'; return true }",
+    everyOf: "const isLow = (s) => everyOf([s.n], (n) => n < 2 || 'too high')",
+  }
+
+  it.each(Object.entries(helpers))('of a function with %s is rejected as a condition', (_, outside) => {
+    for (const invariant of ['isLow(s) && s.n >= 0', 'isLow(s) ? s.n >= 0 : false'])
+      expect(() => check(createModel({ ...parts, outside, invariant }))).toThrow('uses `isLow(…)` as a condition')
+    for (const invariant of ['s.n >= 0 && isLow(s)', 'isLow(s) === true && s.n >= 0', 'true === isLow(s) && s.n >= 0'])
+      expect(check(createModel({ ...parts, outside, invariant })).verdict).toBe('violated')
+  })
+
+  it.each(["(s.n < 2 || 'too high') && s.n >= 0", "everyOf([s.n], (n) => n < 2 || 'too high') && s.n >= 0"])(
+    'is rejected in %s',
+    (invariant) => {
+      expect(() => check(createModel({ ...parts, invariant }))).toThrow('its failure message counts as true')
+    },
+  )
+
+  it.each([
+    "(s.n < 2 && s.n >= 0) || 'too high'",
+    'everyOf([s.n], (n) => n < 2) && s.n >= 0',
+    "['a b'].includes(s.object || 'a b') && s.n < 2",
+    'findError(s) ? findError(s) : s.n >= 0',
+  ])('is not suspected in %s', (invariant) => {
+    const outside = "function findError(s) { if (s.n > 1) return 'too high'; return null }"
+    expect(check(createModel({ ...parts, outside, invariant })).verdict).toBe('violated')
+  })
 })

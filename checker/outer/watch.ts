@@ -5,13 +5,15 @@
  * a counter for debugging. After the search, the watch therefore runs each part of the model with the values that the variables have had,
  * and rejects the model only if the results differ. It leaves the variables with their last values.
  */
+
 import { isUserError, UserError } from '../../core/errors.ts'
 import { joinWithAnd } from '../../core/text/quantities.ts'
 import { calls } from '../language/calls/call.ts'
 import type { Program } from '../language/program.ts'
 import { ClosureInspector } from './closures.ts'
 import { listParts, type ModelPart, type SampledStep, sampleSteps } from './dependence.ts'
-import { type OuterVariable, OuterVariables, restoreValue, type SavedValue } from './variables.ts'
+import { rejectHiddenMessages } from './hidden-messages.ts'
+import { type OuterVariable, OuterVariables, type SavedValue } from './variables.ts'
 
 /** The values of the variables at one time, without those that were too large. */
 type Values = ReadonlyMap<OuterVariable, SavedValue>
@@ -73,7 +75,8 @@ class Watch {
   constructor(instance: Program, inspector: ClosureInspector) {
     this.#instance = instance
     this.#inspector = inspector
-    this.#variables = new OuterVariables(inspector, [...instance.userFunctions, ...Object.values(instance.model.spec)])
+    const roots = [...instance.userFunctions, ...Object.values(instance.model.spec)]
+    this.#variables = new OuterVariables(inspector, roots, (source, named) => rejectHiddenMessages(instance.model.name, source, named))
     this.#interval = this.#variables.all.reduce((sum, { initial }) => sum + initial.size, 0) / 50
   }
 
@@ -112,7 +115,7 @@ class Watch {
       for (const variable of variables) {
         // A variable without a last value could not get it back.
         const saved = last.has(variable) ? values.get(variable) : undefined
-        if (saved !== undefined) restoreValue(saved, setters.get(variable))
+        if (saved !== undefined) this.#variables.restore(saved, setters.get(variable))
       }
     }
     const runWith = (part: ModelPart, values: Values, variables: readonly OuterVariable[]): string => {
