@@ -92,6 +92,12 @@ describe('forty junctions of a predecessor with itself', { tags: 'slow' }, () =>
     expect(checkSpecification(layers, next, invariant)).toContain(verdict)
   })
 
+  it('stop at the time limit in an action constraint, which evaluates them all', () => {
+    const body = ['VARIABLE x', 'Init == x = 1', "Next == x' = x", ...defineLayers("x' >= x", '/\\')].join('\n')
+    const model = specification(body, 'INIT Init NEXT Next ACTION_CONSTRAINT D40')
+    expect(check(model, { strategy: 'bfs', timeMs: 1000 })).toMatchObject({ verdict: 'inconclusive', limit: 'time' })
+  })
+
   it('keep the steps of a call that is not split', () => {
     const layers = ["D0(a) == a = 14 /\\ x' = 2", ...repeat(14, (i) => `D${i + 1}(a) == D${i}(a) \\/ D${i}(a + 1)`)]
     expect(checkSpecification(layers, "D14(0) \\/ x' = x", 'x = 1')).toContain('violated')
