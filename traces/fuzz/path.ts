@@ -81,10 +81,15 @@ interface Removal {
 /** A shorter path, and the removal that has produced it, if any. */
 interface ShorterPath extends StatePath {
   readonly removal?: Removal
+  /** The number of candidates that have been built from the long paths among its ancestors. */
+  readonly attempts?: number
 }
 
 /** Up to this many steps, it is cheap to start over with the largest ranges after each success. */
 const restartLength = 30
+/** Each candidate takes linear time, so at most `longAttemptsMax` are built from paths of over `longLength` steps in one shrinking. */
+const longLength = 100
+const longAttemptsMax = 2000
 
 /**
  * Yields distinct shorter paths, roughly shortest first. It first removes ranges of steps, halving the range size down to 1; later steps
@@ -93,33 +98,39 @@ const restartLength = 30
  * A long path that came from a removal goes on from there, and tries the earlier removals last. Otherwise each removed step would cost
  * as many attempts as the path has steps.
  *
- * @param isThorough Also replace three or four steps with two, which yields many candidates.
+ * @param isThorough Also replace three or four steps of a short path with two, which yields many candidates.
  */
 export function* shrinkPath(sim: Simulation, path: ShorterPath, isThorough: boolean): Generator<ShorterPath, void, undefined> {
+  const count = path.transitions.length
+  const seen = new Set([pathKey(path)])
+  let { attempts = 0 } = path
+  for (const candidate of listCandidates(sim, path, isThorough && count <= restartLength)) {
+    if (count > longLength && ++attempts > longAttemptsMax) return
+    const key = pathKey(candidate)
+    if (candidate.transitions.length >= count || seen.has(key)) continue
+    seen.add(key)
+    yield { ...candidate, attempts }
+  }
+}
+
+function* listCandidates(sim: Simulation, path: ShorterPath, isThorough: boolean): Generator<ShorterPath, void, undefined> {
   const { transitions } = path
   const count = transitions.length
-  const seen = new Set([pathKey(path)])
-  const isNew = (candidate: StatePath): boolean => {
-    const key = pathKey(candidate)
-    return candidate.transitions.length < count && !seen.has(key) && seen.add(key) !== undefined
+  for (const removal of listRemovals(count, count > restartLength ? path.removal : undefined)) {
+    const [prefix, rest] = [pathPrefix(path, Math.max(0, removal.end - removal.size)), transitions.slice(removal.end)]
+    const candidate = applySteps(sim, prefix, rest)
+    yield { ...candidate, removal }
+    if (candidate.transitions.length < prefix.transitions.length + rest.length) yield { ...applySimilarSteps(sim, prefix, rest), removal }
   }
-  for (const removal of listRemovals(count, count > restartLength ? path.removal : undefined))
-    for (const apply of [applySteps, applySimilarSteps]) {
-      const candidate = apply(sim, pathPrefix(path, Math.max(0, removal.end - removal.size)), transitions.slice(removal.end))
-      if (isNew(candidate)) yield { ...candidate, removal }
-    }
   for (let at = 0; at + 2 <= count; at++)
-    for (const other of continuations(sim, pathPrefix(path, at))) {
-      const candidate = applySteps(sim, other, transitions.slice(at + 2))
-      if (isNew(candidate)) yield candidate
-    }
+    for (const other of continuations(sim, pathPrefix(path, at))) yield applySteps(sim, other, transitions.slice(at + 2))
   if (!isThorough) return
   for (let at = 0; at + 3 <= count; at++)
     for (const one of continuations(sim, pathPrefix(path, at)))
       for (const other of continuations(sim, one))
         for (const size of [4, 3]) {
           const candidate = applySteps(sim, other, transitions.slice(at + size))
-          if (candidate.transitions.length === count - size + 2 && isNew(candidate)) yield candidate
+          if (candidate.transitions.length === count - size + 2) yield candidate
         }
 }
 
