@@ -1,7 +1,7 @@
 /** The options and the result of `checkCluster`. */
 
 import type { SharedCheckResult } from '../core/caveats.ts'
-import { rejectingSignalRule, type SharedCheckOptions, sharedOptionRules } from '../core/check-options.ts'
+import { acceptRule, rejectingSignalRule, type SharedCheckOptions, sharedOptionRules } from '../core/check-options.ts'
 import { badOption } from '../core/errors.ts'
 import { suggest } from '../core/names.ts'
 import { booleanRule, countRule, functionRule, type OptionRule, type OptionRules, stringRule, validateOptions } from '../core/options.ts'
@@ -93,6 +93,8 @@ export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'error
   readonly raft?: (node: Node) => RaftState | null | undefined
   /** The properties of `raft` that are not checked, so that they hide no others. */
   readonly skipProperties?: readonly string[]
+  /** The native databases through which nodes may change real files, such as `lmdb`. */
+  readonly accept?: readonly string[]
   /** The kinds of fault to inject. Defaults to all that the network allows, but `halfOpen` and `stop` only for programs. */
   readonly faults?: readonly (typeof selectableFaults)[number][]
   /** With `fifo`, the messages that one node sends to another are never reordered or duplicated. They can still be lost. */
@@ -227,6 +229,7 @@ const rules: OptionRules<AnyClusterOptions> & { readonly driver: true; readonly 
   latencyMs: countRule,
   maxEvents: countRule,
   ...sharedOptionRules,
+  accept: acceptRule,
   signal: rejectingSignalRule,
   beforeRun: functionRule,
   inspect: functionRule,

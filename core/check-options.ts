@@ -28,3 +28,8 @@ export const rejectingSignalRule: OptionRule = {
   ...sharedOptionRules.signal,
   fits: (value) => functionRule.fits(Object(value).throwIfAborted),
 }
+
+export const acceptRule: OptionRule = {
+  expected: "a list of names, as in ['sandbox.example.com']",
+  fits: (value) => Array.isArray(value) && value.every((entry) => typeof entry === 'string'),
+}

@@ -1,7 +1,8 @@
 /** The options and the result of `checkRaces`. */
+
 import { isRegExp } from 'node:util/types'
 import type { SharedCheckResult } from '../core/caveats.ts'
-import { rejectingSignalRule, type SharedCheckOptions, sharedOptionRules } from '../core/check-options.ts'
+import { acceptRule, rejectingSignalRule, type SharedCheckOptions, sharedOptionRules } from '../core/check-options.ts'
 import { badOption } from '../core/errors.ts'
 import { booleanRule, functionRule, type OptionRule, type OptionRules, validateOptions } from '../core/options.ts'
 import type { RaceFaultKind, RaceFaults } from './scheduler/faults.ts'
@@ -130,11 +131,6 @@ const durationRule: OptionRule = { expected: 'a number of at least 0', fits: (va
 const faultRule: OptionRule = {
   expected: 'true, false or a regular expression',
   fits: (value) => booleanRule.fits(value) || isRegExp(value),
-}
-
-export const acceptRule: OptionRule = {
-  expected: "a list of names, as in ['sandbox.example.com']",
-  fits: (value) => Array.isArray(value) && value.every((entry) => typeof entry === 'string'),
 }
 
 export const raceOptionRules: OptionRules<GivenRaceOptions> = {

@@ -54,13 +54,13 @@ const completionHook = createHook({
   },
 })
 
-/** Calls `visit` with the exports of each addon that is loaded now, or before `patches` is restored. */
-export function visitAddons(patches: Patches, visit: (exports: Record<string, AnyFunction>) => void): void {
+/** Calls `visit` with the exports and the file of each addon that is loaded now, or before `patches` is restored. */
+export function visitAddons(patches: Patches, visit: (exports: Record<string, AnyFunction>, file: string) => void): void {
   const { _cache: cache, _extensions: loaders } = Module as unknown as ModuleLoader
-  for (const file of Object.keys(cache)) if (file.endsWith('.node')) visit(Object(cache[file]?.exports))
+  for (const file of Object.keys(cache)) if (file.endsWith('.node')) visit(Object(cache[file]?.exports), file)
   patches.replace(loaders, '.node', (load) => (module, file) => {
     load(module, file)
-    visit(Object(module.exports))
+    visit(Object(module.exports), file)
   })
 }
 

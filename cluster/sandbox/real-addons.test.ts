@@ -52,3 +52,19 @@ describe('a node of start that uses libsql', () => {
     expect(results).toEqual(['kept', 'new'])
   })
 })
+
+describe('a database whose calls cannot be intercepted', () => {
+  const file = '/app/node_modules/@lmdb/lmdb-linux-x64/node.napi.glibc.node'
+  const { _cache: cache } = require('node:module')
+
+  it('is refused before any node starts, unless it is accepted', async () => {
+    cache[file] = { exports: {} }
+    onTestFinished(() => void delete cache[file])
+    let starts = 0
+    const options = { nodes: 1, start: () => void starts++ }
+    await expect(observeRuns(options)).rejects.toThrow(/lmdb is loaded.*accept: \['lmdb'\]/)
+    expect(starts).toBe(0)
+    await observeRuns({ ...options, accept: ['lmdb'] })
+    expect(starts).toBeGreaterThan(0)
+  })
+})

@@ -3,8 +3,11 @@
  * only if it is asynchronous, and too late to prevent it, so each addon is guarded by name. It is recognized by its exports, which are the
  * same under every bundler and test runner.
  */
+
 import { existsSync } from 'node:fs'
+import { UserError } from '../../core/errors.ts'
 import { visitAddons } from '../../runtime/addons.ts'
+import { findPackageName } from '../../runtime/caller-files.ts'
 import type { AnyFunction, Patches } from '../../runtime/patches.ts'
 import type { Incarnation } from '../engine/simulator.ts'
 import { findChange, findFile, isInMemory, type QueryRow } from '../sqlite/sql-changes.ts'
@@ -32,6 +35,28 @@ export function guardRealAddons(patches: Patches, onChange: Refuse): void {
     else if ('databaseExecSync' in addon) guardLibsql(patches, addon)
     else if ('OPEN_READWRITE' in addon && 'Statement' in addon) guardSqlite3(patches, addon)
     else if ('db_open' in addon && 'batch_do' in addon) guardLevel(patches, addon)
+  })
+}
+
+/** Matches the packages of the databases whose calls cannot be intercepted. One of the groups has the name that users know. */
+const unguardedPackages = /^(?:@(lmdb|duckdb|lancedb)\/.*|@harperfast\/(rocksdb-js).*|(lmdb|node-lmdb|duckdb|kuzu|realm))$/
+
+/**
+ * Refuses a process in which such a database is loaded, now or later. lmdb, for example, has methods that cannot be replaced.
+ * @param accept the packages through which the user lets nodes change files
+ */
+export function refuseUnguardedAddons(patches: Patches, accept: readonly string[]): void {
+  visitAddons(patches, (_, file) => {
+    const name = unguardedPackages
+      .exec(findPackageName(file) ?? '')
+      ?.slice(1)
+      .join('')
+    if (name === undefined || accept.includes(name)) return
+    throw new UserError(
+      'impure',
+      `checkCluster: ${name} is loaded, and nothing can stop a node from changing real files through it; give the nodes a store in ` +
+        `memory and do not import it, or add accept: ['${name}'] if they use it only in a temporary folder`,
+    )
   })
 }
 
