@@ -79,7 +79,7 @@ describe('a history', () => {
   it('is rejected if it is not valid UTF-8', () => {
     const bytes = Buffer.from('{"process":0,"type":"invoke","f":"read"}\n{"process":0,"type":"ok","f":"read","value":"ab"}\n')
     bytes[bytes.length - 5] = 0xff
-    expect(verdictOf(bytes)).toMatch(/^history-syntax h:1:1: found bytes that are not valid text at or after .*convert the file to UTF-8/)
+    expect(verdictOf(bytes)).toMatch(/^history-syntax h:2:46: found bytes that are not valid text at or after .*convert the file to UTF-8/)
   })
 
   it('compares EDN sets regardless of their order', () => {

@@ -8,7 +8,7 @@ import type { BudgetLimits } from '../../../core/budget.ts'
 import { clock } from '../../../core/clock.ts'
 import { HistoryError } from '../../../core/history-error.ts'
 import { redact } from '../../../core/redact.ts'
-import { TextFileDecoder } from '../../../io/text-file.ts'
+import { normalizeText, TextFileDecoder } from '../../../io/text-file.ts'
 import type { HistoryErrorCode } from '../../../properties/index.ts'
 import { elementsMax, ReadLimitReached, valueLengthMax } from './read-limits.ts'
 
@@ -107,7 +107,8 @@ export class TextSource {
     const added: string[] = []
     const wanted = Math.min(rest.length, Math.min(valueLengthMax, this.#valueBytesMax / bytesPerCharacter) - rest.length)
     for (let length = 0; length <= wanted && !this.ended; ) {
-      const piece = this.#decodeNext() ?? this.#refuseBytes(rest + added.join(''))
+      const piece = this.#decodeNext()
+      if (typeof piece !== 'string') this.#refuseBytes(rest + added.join(''), piece)
       added.push(piece)
       length += piece.length
     }
@@ -252,20 +253,20 @@ export class TextSource {
   }
 
   /** Throws the error for invalid bytes. Replacing them instead could make different values equal. */
-  #refuseBytes(before: string): never {
-    this.#setWindow(before)
-    this.fail(before.length, 'found bytes that are not valid text at or after this position; convert the file to UTF-8')
+  #refuseBytes(before: string, piece: Uint8Array): never {
+    this.#setWindow(before + normalizeText(new TextDecoder().decode(piece).split('\ufffd', 1).join()))
+    this.fail(this.text.length, 'found bytes that are not valid text at or after this position; convert the file to UTF-8')
   }
 
-  /** Decodes the next piece. Returns null if it has invalid bytes. */
-  #decodeNext(): string | null {
+  /** Decodes the next piece. Returns its bytes if some are invalid. */
+  #decodeNext(): string | Uint8Array {
     const { done, value } = this.#pieces.next()
     if (done) this.ended = true
     else this.#bytesRead += value.length
     try {
       return this.#decoder.decode(done ? undefined : value)
     } catch {
-      return null
+      return done ? new Uint8Array() : value
     }
   }
 }
