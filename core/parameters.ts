@@ -1,4 +1,4 @@
-/** Reads the parameter list of a model's function, for the checks that depend on which arguments it uses. */
+/** Reads the parameter list of a user's function, for the checks that depend on which arguments it uses. */
 
 /**
  * Returns whether a function may read the argument at an index. `length` omits a rest parameter and all parameters from the first default

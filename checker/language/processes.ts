@@ -6,6 +6,7 @@ import { cloneDeep, isEqual } from '../../core/collections.ts'
 import { badModel } from '../../core/errors.ts'
 import { nearest, suggest } from '../../core/names.ts'
 import { validateOptions } from '../../core/options.ts'
+import { mayReadArgument } from '../../core/parameters.ts'
 import {
   type Action,
   type ActionRecord,
@@ -20,7 +21,6 @@ import {
   type UntypedStep,
 } from './actions.ts'
 import { fail } from './calls/call.ts'
-import { mayReadArgument } from './calls/parameters.ts'
 import { choose, isChoosing } from './choices.ts'
 import type { Roles } from './roles.ts'
 import { anyOf, type CellSlot, cell, type FamilyDraft, type FamilySlot, type FamilyView, type Id, ids, isAnyOf, isSlot } from './slots.ts'

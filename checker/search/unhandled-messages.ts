@@ -7,9 +7,9 @@
  */
 import { uniqBy } from '../../core/collections.ts'
 import { canonicalKey, type Json } from '../../core/json.ts'
+import { mayReadArgument } from '../../core/parameters.ts'
 import type { Space } from '../engine/space.ts'
 import { generatedInfoOf } from '../language/actions.ts'
-import { mayReadArgument } from '../language/calls/parameters.ts'
 import type { Envelope } from '../language/network/network.ts'
 import type { ProgramNetwork } from '../language/network/program-networks.ts'
 import type { Program } from '../language/program.ts'
