@@ -145,8 +145,9 @@ it.each(['handler', 'step property'] as const)('inference refuses a symmetry tha
       if (!(error instanceof SymmetryError)) throw error
       refused++
     }
-    if (++compared >= effort(16) && refused > 0) break
+    if (++compared >= effort(refused > 0 ? 16 : 400)) break
   }
+  expect(refused).toBeGreaterThan(0)
 })
 
 it('inference reaches the verdicts of the reference explorer if a step property compares two networks', () => {
@@ -154,8 +155,9 @@ it('inference reaches the verdicts of the reference explorer if a step property 
   for (const subject of listSubjects((number) => createTermProtocol(number, 'compared networks'), 100_000 * seed + 70_000)) {
     expectSameVerdicts(subject, check(subject.model, inferring))
     if ('useful' in subject.reference.found) violated++
-    if (++compared >= effort(12) && violated > 0) break
+    if (++compared >= effort(violated > 0 ? 12 : 400)) break
   }
+  expect(violated).toBeGreaterThan(0)
 })
 
 describe('the comparison notices a fault', () => {

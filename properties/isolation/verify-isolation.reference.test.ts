@@ -343,7 +343,7 @@ describe('limits', () => {
   const registers = tableOf([...generateTransactions({ kind: 'register', count: 4_000, isolation: 'stale', keys: 200, stepsMax: 8 })])
   const applicable = isolationLevels.length
 
-  it('every level is unknown with a time limit of zero', () => {
+  it('every level is unknown at the least time limit', () => {
     const result = verifyIsolation(registers, { levels: isolationLevels, timeMs: Number.MIN_VALUE })
     const limits = result.levels.map(({ verdict, because }) => because.kind === 'limit' && `${verdict}: ${because.limit}`)
     expect(limits).toEqual(Array.from({ length: applicable }, () => 'unknown: time'))

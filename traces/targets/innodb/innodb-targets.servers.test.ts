@@ -15,6 +15,7 @@ const unusualDefaults = ['--default-storage-engine=MyISAM', '--autocommit=0', '-
 function on(product: string, programs: InnodbPrograms | null, remedy: string, tests: (run: Run) => void): void {
   describe.skipIf(programs === null)(`a user's ${product}${programs === null ? ` (skipped: ${remedy})` : ''}`, () => {
     const sandbox = new ServerSandbox('innodb-test')
+    const target = product.toLowerCase()
     let port = 0
     beforeAll(async () => {
       port = (await startInnodb(sandbox, programs as InnodbPrograms, unusualDefaults)).port
@@ -38,9 +39,9 @@ function on(product: string, programs: InnodbPrograms | null, remedy: string, te
 
     it('logs in as the user of the URL, and uses InnoDB whatever the defaults are', async () => {
       for (const url of [`mysql://app:p%40ss@127.0.0.1:${port}`, `mysql://127.0.0.1:${port}?user=app&password=p@ss`]) {
-        expect(await replayOnUrl('mariadb', replayed, { url, level: 'read committed', runs: 2 })).toMatch(/^reproduced: [^|]*$/)
-        expect(await replayOnUrl('mariadb', dirtyWrite, { url, runs: 2 })).toBe('prevented: T2: write x := 2: waits for a lock')
-        expect(await replayOnUrl('mariadb', deadlock, { url })).toMatch(/^reproduced: deadlock: /)
+        expect(await replayOnUrl(target, replayed, { url, level: 'read committed', runs: 2 })).toMatch(/^reproduced: [^|]*$/)
+        expect(await replayOnUrl(target, dirtyWrite, { url, runs: 2 })).toBe('prevented: T2: write x := 2: waits for a lock')
+        expect(await replayOnUrl(target, deadlock, { url })).toMatch(/^reproduced: deadlock: /)
       }
     })
 
@@ -49,7 +50,7 @@ function on(product: string, programs: InnodbPrograms | null, remedy: string, te
       ['limited:p%40ss', '', /needs the PROCESS privilege/],
       ['app:p%40ss', '?ssl-mode=VERIFY_IDENTITY', /secure connection|certificate/],
     ])('refuses %s@HOST%s', async (login, query, message) => {
-      await expect(replayOnUrl('mariadb', replayed, { url: `mysql://${login}@127.0.0.1:${port}${query}` })).rejects.toThrow(message)
+      await expect(replayOnUrl(target, replayed, { url: `mysql://${login}@127.0.0.1:${port}${query}` })).rejects.toThrow(message)
     })
 
     it('leaves no databases behind', async () => {
