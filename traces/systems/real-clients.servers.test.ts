@@ -11,7 +11,7 @@ import { postgresSkipNote, startTestPostgres } from '../../races/testing/postgre
 import { redisSkipNote, startTestRedis } from '../../races/testing/redis.ts'
 import type { LockSpec, StoreSpec } from './contract.ts'
 import { defineSystem } from './define-system.ts'
-import type { SystemResult } from './show-system.ts'
+import { abandonedReplayWarning, type SystemResult } from './show-system.ts'
 
 const listReproduced = ({ anomalies }: SystemResult) => anomalies.flatMap(({ name, verdict }) => (verdict === 'reproduced' ? [name] : []))
 
@@ -90,7 +90,7 @@ describe.skipIf(redisSkipNote !== '')(`a lock on Redis${redisSkipNote}`, () => {
     let starts = 0
     const again = await defineLock({ ...changes, start: () => ++starts && redis.del('job') }).check({ replay })
     expect([listReproduced(again), starts]).toEqual([[name], 1])
-    expectControlledPass(await defineLock().check({ replay }))
+    expect(await defineLock().check({ replay, only: name })).toMatchObject({ verdict: 'holds', warnings: [abandonedReplayWarning] })
   })
 
   it('shows each command with its source line', async () => {
