@@ -16,3 +16,6 @@ export interface Subscription {
   readonly signal: (typeof terminationSignals)[number]
   readonly isListening: boolean
 }
+
+/** Whether a thread can receive signals, which needs Node's own modules. If not, SIGTERM and SIGHUP must keep their default action. */
+export const canThreadsListen: boolean = !('bun' in process.versions || 'deno' in process.versions)

@@ -4,7 +4,7 @@
  */
 
 import { Worker } from 'node:worker_threads'
-import { field, type Subscription, terminationSignals } from './interrupt-state.ts'
+import { canThreadsListen, field, type Subscription, terminationSignals } from './interrupt-state.ts'
 import { script } from './interrupt-thread.embedded.ts'
 import { addressSpaceLimit } from './jobs/address-space.ts'
 
@@ -21,7 +21,7 @@ export function allowInterruptThread(): void {
 
 /** Starts the thread, once. Call it before running a user's file or driver. Bundled models need no thread, since their steps are short. */
 export function watchInterrupts(): void {
-  if (!mayStart) return
+  if (!mayStart || !canThreadsListen) return
   mayStart = false
   // V8 aborts the process if it cannot reserve address space for a thread.
   if (addressSpaceLimit() < Number.POSITIVE_INFINITY) return

@@ -2,7 +2,7 @@
 
 import { clock as timeSource } from '../core/clock.ts'
 import { redact } from '../core/redact.ts'
-import { terminationSignals } from './interrupt-state.ts'
+import { canThreadsListen, terminationSignals } from './interrupt-state.ts'
 
 export interface Output {
   write(text: string): void
@@ -58,7 +58,7 @@ export function processIo(): Io {
     env: process.env,
     cwd: process.cwd(),
     onInterrupt: (listener) => {
-      for (const signal of terminationSignals) process.on(signal, listener)
+      for (const signal of canThreadsListen ? terminationSignals : ['SIGINT']) process.on(signal, listener)
       return () => {
         for (const signal of terminationSignals) process.off(signal, listener)
       }
