@@ -37,6 +37,7 @@ export const taskGroups: Readonly<Record<string, TaskGroup>> = {
     tasks: {
       api: 'npm install --prefix docs/site && tsx docs/site/api/main.ts',
       commands: 'tsx docs/generate/commands.ts',
+      gaps: 'tsx docs/generate/gaps.ts',
       gallery: 'npm run build:page && tsx docs/generate/gallery.ts',
       'known-bugs': 'tsx docs/generate/known-bugs.ts',
       models: 'tsx docs/generate/main.ts',

@@ -120,12 +120,13 @@ function* searchAndAudit(instance: Program, plan: SearchPlan, options: CheckOpti
   try {
     if (saved !== undefined) restoreRegistry(instance, saved)
     const result = yield* runSearch(instance, plan, search, options, createCompanion(plan, search, options))
-    const passed = claimsAbsence(result) ? reviewReturnedStrings(search.space.machine.values.terms.primitives, isExhaustive(result)) : []
+    const { primitives } = search.space.machine.values.terms
+    const caveats = mergeCaveats([saved ?? {}, result])
+    const gaps = claimsAbsence(result) ? reviewReturnedStrings(caveats.gaps, primitives, isExhaustive(result)) : caveats.gaps
     // Only effects check this, and a property may have run last.
     instance.registry.requireUnchangedConstants()
     const audited = runUnwatched(() => audit(search, result))
-    const warnings = [...(saved?.warnings ?? []), ...result.warnings, ...passed]
-    return audited.isSearchInvalid ? { changes: dropped } : { result: { ...result, ...mergeCaveats([{ warnings }, audited]) } }
+    return audited.isSearchInvalid ? { changes: dropped } : { result: { ...result, ...mergeCaveats([{ ...caveats, gaps }, audited]) } }
   } catch (error) {
     if (error instanceof NetworkReadError) return { changes: { ...dropped, reduceFailure: error.message } }
     if (error instanceof InferenceError) return { changes: { ...dropped, inferenceFailure: error.message } }

@@ -7,23 +7,29 @@
  * bounds whose states multiply most slowly draw on the budget first. The cost of a walk hardly depends on the bounds, so the
  * walks raise all of them at once. After a finding, they take back each raise that it does not need.
  *
+ * A violation with raised bounds, in the checked design and within its boundary, is the result of the check and ends the probes. Any other
+ * finding is a gap. A bound that the user has set is the scope of the check, and is never raised.
+ *
  * All searches draw on one budget. It counts evaluations, states and steps, so the findings do not depend on the machine.
  *
  * Each such search is called a probe, and a raise is a bound with its higher value.
  */
+
 import { memoryUsage } from 'node:process'
 import { LimitReached } from '../core/budget.ts'
+import type { Caveats } from '../core/caveats.ts'
 import { pick, sortBy, uniqBy } from '../core/collections.ts'
 import { isUserError } from '../core/errors.ts'
+import { createGap } from '../core/gaps.ts'
 import { recoverLimit } from '../core/halt.ts'
 import { type BugScope, countElements, listBugScopes } from './bug-scopes.ts'
 import { watchCheck } from './language/calls/model-scope.ts'
 import { type ConstantDecl, isBound, listRaisableBounds, raiseGenerously } from './language/constants.ts'
 import { programOptionNames } from './language/options.ts'
 import { type Program, program } from './language/program.ts'
-import { selectConstants } from './language/select-constants.ts'
+import { isSetByUser, selectConstants } from './language/select-constants.ts'
 import { MismatchError } from './memo/tiers.ts'
-import { listProbeFindings, type ProbeResults } from './probe-warnings.ts'
+import { listProbeGaps, type ProbeResults } from './probe-findings.ts'
 import type { BoundProbe, CheckResult, Limit, ProbeWalks, Progress, ScopeProbe } from './search/result.ts'
 import type { Search } from './search/search.ts'
 import { settingsOf, withSettings } from './settings.ts'
@@ -97,13 +103,23 @@ interface ProbeFinding {
   readonly generated: number
   /** The bugs whose switches the model has read in the search. */
   readonly readBugs: ReadonlySet<string>
+  /** The result of the search, unless an error has ended it. */
+  readonly result?: CheckResult
+}
+
+/** What all probes of a check have found. */
+export interface ProbeConclusion {
+  readonly results: ProbeResults
+  readonly caveats: Caveats
+  /** The search that has violated a property with raised bounds, and its options besides those of the check. */
+  readonly violation?: { readonly result: CheckResult; readonly options: NonNullable<BoundProbe['options']> }
 }
 
 /** The result of one search. */
 interface ProbeOutcome {
   /**
    * The finding, or the reason why the search ended without one. `exhausted`: the allowance is spent. `unusable`: the model rejects the
-   * raised constant. A `Limit` ends all probes.
+   * raised constant, or the search was not needed. A `Limit` ends all probes.
    */
   readonly end: ProbeFinding | 'complete' | 'exhausted' | 'unusable' | Limit
   /** The number of units that the search has used. */
@@ -114,19 +130,21 @@ interface ProbeOutcome {
   readonly walks?: number
   /** The constants that the model has read. Absent if the search was cut short. */
   readonly readConstants?: Program['readConstants']
+  /** The counts of the actions. Absent if the search was cut short. */
+  readonly actions?: CheckResult['actions']
 }
 
-/** Runs the searches beyond the bounds of a check, and returns the fields to add to its result. */
+/** Runs the searches beyond the bounds of a check. */
 export function* probeBounds(
   instance: Program,
   given: CheckOptions,
   result: CheckResult,
   prepare: PrepareSearch,
-): Generator<Progress, ProbeResults & Pick<CheckResult, 'warnings'>, void> {
+): Generator<Progress, ProbeConclusion, void> {
   const prober = new Prober(instance, given, result, prepare)
   yield prober.describeProgress(0, memoryUsage.rss())
   const options = withDerivedBounds(instance, given)
-  const larger = listRaises(instance)
+  const larger = listRaises(instance, given)
   const bounds: readonly Bound[] = result.outside > 0 ? [null, ...larger] : larger
   const isBundled = instance.model.spec.questions !== undefined
   const { near, far } = divideBudget(result, isBundled)
@@ -145,15 +163,16 @@ export function* probeBounds(
   const withSameProcesses = usable.filter((bound) => !enlarges(instance, options, bound, countSlotsAndElements))
   const attempts = uniqBy([usable, withSameProcesses], ({ length }) => length).filter(({ length }) => length > 0)
   for (const raises of attempts) if (yield* prober.walk(raises, allowWalks(instance, share, attempts.length))) break
+  if (prober.hasViolation) return prober.conclude()
 
   const scopes = listBugScopes(instance, pick(given, programOptionNames))
   yield* searchScopes(prober, scopes)
-  const generous = prober.hasFinding ? [] : listGenerousRaises(instance, options, usable)
+  const generous = prober.hasViolation ? [] : listGenerousRaises(instance, options, usable)
   if (generous.length === 0) return prober.conclude()
   yield* prober.walkFar(generous, allowWalks(instance, far))
   const others = scopes.filter((scope) => !isBundled && scope.changesDesign && prober.holdsIn(scope))
   const designs = uniqBy(others, ({ design, bugs }) => design ?? bugs)
-  for (const scope of designs) if (!prober.hasFinding) yield* prober.walkScope(scope, generous, allowWalks(instance, far, designs.length))
+  for (const scope of designs) yield* prober.walkScope(scope, generous, allowWalks(instance, far, designs.length))
   return prober.conclude()
 }
 
@@ -181,16 +200,15 @@ function withDerivedBounds({ model, selection }: Program, options: CheckOptions)
   return model.spec.questions === undefined ? options : { ...options, constants: { ...options.constants, ...Object.fromEntries(bounds) } }
 }
 
-/** Raises each bound by one, and each number that the user has set too low for the question to the value that the model prefers. */
-function listRaises({ model, constants, scope, selection }: Program): Raise[] {
-  const byOne = listRaisableBounds(model.constants, constants).map((name) => [name, (constants[name] as number) + 1] as const)
-  const preferred = Object.entries(selection.preferred).flatMap(([name, value]) =>
-    typeof value === 'number' && value > (constants[name] as number) ? [[name, value] as const] : [],
-  )
+/** Raises each bound by one, unless the user has set it. */
+function listRaises({ model, constants, scope }: Program, given: CheckOptions): Raise[] {
   // The scope of a bundled protocol states every bound that its design uses.
-  const isUsed = ([name, value]: readonly [string, number]): boolean =>
-    model.spec.questions === undefined || model.spec.scope?.({ ...constants, [name]: value }) !== scope
-  return [...new Map([...byOne.filter(isUsed), ...preferred])].map(([constant, value]) => ({ constant, value }))
+  const isUsed = ({ constant, value }: Raise): boolean =>
+    model.spec.questions === undefined || model.spec.scope?.({ ...constants, [constant]: value }) !== scope
+  return listRaisableBounds(model.constants, constants)
+    .filter((constant) => !isSetByUser(model, given, constant))
+    .map((constant) => ({ constant, value: (constants[constant] as number) + 1 }))
+    .filter(isUsed)
 }
 
 /** Raises the bounds of some raises much further, except those that count processes. A budget of faults may add actions, but starts at 0. */
@@ -235,7 +253,7 @@ function* searchCheapestFirst(prober: Prober, bounds: readonly Bound[], budget: 
   }
   const ranked = pilots.sort((one, other) => other.depth - one.depth || one.states - other.states).map(({ bound }) => bound)
   for (const bound of ranked) {
-    if (remaining < shareMin || prober.hasRefutedAll) break
+    if (remaining < shareMin || prober.hasViolation) break
     // The ranking is an estimate, so one bound must not take everything while others wait.
     const share = bound === ranked.at(-1) ? remaining : Math.min(remaining, budget / 2)
     const { spent } = yield* prober.search(bound, 'bfs', { share, maxStates: share * unit.states })
@@ -264,6 +282,8 @@ class Prober {
   readonly #deadline: number
   /** The constants that the user has set, without the derived bounds. */
   readonly #givenConstants: CheckOptions['constants']
+  /** The limits that the user has set, which are the scope of the probes too. */
+  readonly #givenLimits: readonly Limit[]
   /** The latest result for each bound. `generated` counts the states before a finding. */
   readonly #probes: Map<Bound, { readonly probe: BoundProbe; readonly generated: number }> = new Map()
   readonly #settled: Set<Bound> = new Set()
@@ -271,6 +291,7 @@ class Prober {
   /** Whether the check may use a cache. */
   readonly #mayMemoize: boolean
   #walks: ProbeWalks | undefined
+  #violation: ProbeConclusion['violation']
   #limit: Limit | null = null
   /** The units that the finished searches have used. */
   #spent = 0
@@ -285,6 +306,10 @@ class Prober {
     this.#result = result
     this.#prepare = prepare
     this.#givenConstants = given.constants
+    this.#givenLimits = [
+      ...(given.timeMs === undefined ? [] : (['time'] as const)),
+      ...(given.memoryBytes === undefined ? [] : (['memory'] as const)),
+    ]
     this.#mayMemoize = options.memoize !== false
     // A short probe ends before a cache could beat the direct evaluation of plain fields.
     const memoize = instance.shape.fields === undefined && this.#mayMemoize
@@ -300,22 +325,12 @@ class Prober {
     return totalBudget - this.#spent
   }
 
-  get hasFinding(): boolean {
-    return this.#listViolated().length > 0
+  get hasViolation(): boolean {
+    return this.#violation !== undefined
   }
 
-  /** Whether every property that a trace can violate has a finding, so that further searches of the same design would add no warning. */
-  get hasRefutedAll(): boolean {
-    const violated = this.#listViolated()
-    return (
-      this.hasFinding &&
-      Object.entries(this.#result.properties).every(([name, { kind }]) => kind === 'sometimes' || violated.includes(name))
-    )
-  }
-
-  #listViolated(): (string | null)[] {
-    const probes = [...[...this.#probes.values()].map(({ probe }) => probe), ...this.#scopeProbes.values()]
-    return probes.flatMap(({ property }) => (property === undefined ? [] : [property]))
+  #recordViolation({ result }: ProbeFinding, options: NonNullable<BoundProbe['options']>): void {
+    if (result !== undefined) this.#violation = { result, options }
   }
 
   /** Whether another search could tell more about a bound. */
@@ -333,12 +348,13 @@ class Prober {
     const changes = this.#describeChanges(raised && [raised], strategy)
     const outcome = yield* this.#run(changes, allowance)
     const { end } = outcome
+    if (typeof end === 'object' && raised !== null) this.#recordViolation(end, changes)
     if (end !== 'exhausted') this.#settled.add(raised)
     if (typeof end === 'object')
       this.#probes.set(raised, { probe: { raised, property: end.property, options: changes }, generated: end.generated })
     else if (end === 'complete' || end === 'exhausted')
       this.#probes.set(raised, {
-        probe: { raised, isComplete: end === 'complete' && this.#isRead(raised, outcome) && !this.#addsObstacle(raised) },
+        probe: { raised, isComplete: end === 'complete' && this.#isRead(raised, outcome) && !this.#addsGap(raised) },
         generated: Number.MAX_VALUE,
       })
     return outcome
@@ -349,12 +365,12 @@ class Prober {
     return raised === null || this.#instance.model.spec.questions !== undefined || readConstants?.has(raised.constant) !== false
   }
 
-  /** Returns whether the model would warn that a pass with this raise proves little. */
-  #addsObstacle(raised: Bound): boolean {
+  /** Returns whether the model knows that a pass with this raise proves little. */
+  #addsGap(raised: Bound): boolean {
     const { model, selection } = this.#instance
     if (raised === null || model.spec.questions === undefined) return false
-    const { obstacles } = selectConstants(model, { ...this.#options, constants: withRaises(this.#options, [raised]) })
-    return obstacles.length > selection.obstacles.length
+    const { gaps } = selectConstants(model, { ...this.#options, constants: withRaises(this.#options, [raised]) })
+    return gaps.length > selection.gaps.length
   }
 
   /** Runs one search of a scope, and records its result. */
@@ -365,6 +381,7 @@ class Prober {
     const { end } = outcome
     if (end === 'complete' || end === 'exhausted') this.#scopeProbes.set(scope, { bugs, constants, isComplete: end === 'complete' })
     if (typeof end !== 'object') return outcome
+    if (!changesDesign) this.#recordViolation(end, options)
     // A bug that has no switch in the code consists of its constants, so the model is meant to fail with them.
     const hasSwitch = bugs.some((bug) => this.#instance.readBugs.has(bug) || end.readBugs.has(bug))
     if (hasSwitch || !changesDesign) this.#scopeProbes.set(scope, { bugs, constants, property: end.property, options })
@@ -386,7 +403,7 @@ class Prober {
 
   /** Takes walks with several bounds raised, and returns whether they found anything. */
   *walk(raises: readonly Raise[], allowance: Allowance): Generator<Progress, boolean, void> {
-    return this.hasRefutedAll || typeof (yield* this.#walk(raises, allowance)).end === 'object'
+    return typeof (yield* this.#walk(raises, allowance)).end === 'object'
   }
 
   /** Takes the walks at generous bounds, and records their number if they find nothing. */
@@ -424,10 +441,9 @@ class Prober {
     return probes.some(({ raised, isComplete }) => isComplete && raised?.constant === constant && raised.value === value)
   }
 
-  #recordWalkFinding(raises: readonly Raise[], { property, generated }: ProbeFinding): void {
+  #recordWalkFinding(raises: readonly Raise[], finding: ProbeFinding): void {
+    const { property, generated } = finding
     const [first, ...others] = raises as readonly [Raise, ...Raise[]]
-    // A property that a single raise violates needs no second, longer example.
-    if (others.length > 0 && [...this.#probes.values()].some(({ probe }) => probe.property === property)) return
     const probe = {
       raised: first,
       ...(others.length > 0 && { alsoRaised: others }),
@@ -435,6 +451,7 @@ class Prober {
       options: this.#describeChanges(raises, 'swarm'),
     }
     this.#probes.set(others.length === 0 ? first : { ...first }, { probe, generated })
+    this.#recordViolation(finding, probe.options)
   }
 
   /**
@@ -449,8 +466,9 @@ class Prober {
     }
   }
 
-  /** Runs one search with changed options. It does nothing once an earlier search has reached a limit of the check. */
+  /** Runs one search with changed options. It does nothing once an earlier search has found a violation, or reached a limit of the check. */
   *#run(changes: CheckOptions, allowance: Allowance): Generator<Progress, ProbeOutcome, void> {
+    if (this.hasViolation) return { end: 'unusable', spent: 0, levels: [] }
     const timeMs = this.#deadline - settingsOf(this.#options).clock.now()
     if (timeMs <= 0) this.#limit ??= 'time'
     if (this.#limit !== null) return { end: this.#limit, spent: 0, levels: [] }
@@ -480,7 +498,7 @@ class Prober {
     return { ...pick(this.#result, ['distinct', 'generated', 'depth', 'seconds']), frontier: 0, isProbing: true, budgetSpent, memoryBytes }
   }
 
-  conclude(): ProbeResults & Pick<CheckResult, 'warnings'> {
+  conclude(): ProbeConclusion {
     const probes = sortBy([...this.#probes.values()], ({ generated }) => generated).map(({ probe }) => probe)
     const scopeProbes = [...this.#scopeProbes.values()]
     const results = {
@@ -488,11 +506,13 @@ class Prober {
       ...(scopeProbes.length > 0 && { scopeProbes }),
       ...(this.#walks !== undefined && { probeWalks: this.#walks }),
     }
-    const warnings = listProbeFindings(results).map(({ warning }) => warning)
+    if (this.#violation !== undefined) return { results, caveats: {}, violation: this.#violation }
+    const gaps = listProbeGaps(results)
     const limit = this.#limit
-    if (limit !== null)
-      warnings.push(`The search beyond the bounds ${limit === 'interrupted' ? 'was interrupted' : `stopped at the ${limit} limit`}.`)
-    return { ...results, warnings }
+    if (limit === null) return { results, caveats: { gaps } }
+    const cause = `The search beyond the bounds ${limit === 'interrupted' ? 'was interrupted' : `stopped at the ${limit} limit`}.`
+    if (this.#givenLimits.includes(limit)) return { results, caveats: { gaps, untested: [cause] } }
+    return { results, caveats: { gaps: [...gaps, createGap('unfinished-probes', { cause })] } }
   }
 }
 
@@ -535,13 +555,14 @@ export function* runProbe(
         { ...options, ...(!isBfs && { walks: Math.ceil(maxStates / stepsPerWalk) }), maxStates, signal },
       ),
     )
-    const { violations, limit, distinct, generated, levels, walks, properties } = yield* prepared.run
+    const result = yield* prepared.run
+    const { violations, limit, distinct, generated, levels, walks, properties, actions } = result
     if (isOverBudget()) return exhausted
     const walkedPart = violations.length > 0 ? Math.min(1, generated / maxStates) : 1
     const spent = isBfs ? Math.max(measureWork(), distinct / unit.states) : walkedPart * share
     const { readConstants } = prepared.search.space.machine.program
-    const counts = { spent, levels: levels.slice(0, -1), walks: walks ?? 0, readConstants }
-    if (violations[0] !== undefined) return { end: createFinding(violations[0].property, generated), ...counts }
+    const counts = { spent, levels: levels.slice(0, -1), walks: walks ?? 0, readConstants, actions }
+    if (violations[0] !== undefined) return { end: { ...createFinding(violations[0].property, generated), result }, ...counts }
     if (limit !== null && limit !== 'states' && limit !== 'walks') return { end: limit, ...counts }
     // Other constants may leave a `sometimes` property without a witness.
     const holds = Object.values(properties).every(({ kind, verdict }) => kind === 'sometimes' || verdict === 'holds')

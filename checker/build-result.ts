@@ -1,6 +1,6 @@
 /** Assembles the result of a search: its verdicts, counterexamples and statistics. */
 import { memoize, sortBy } from '../core/collections.ts'
-import type { ResultBeforeWarnings } from './conclude.ts'
+import type { ResultBeforeCaveats } from './conclude.ts'
 import { deadlockProperty, deadlockSentence, type Program } from './language/program.ts'
 import { isLiveness } from './language/properties.ts'
 import { isWalkStrategy, type Strategy, type Trace } from './language/trace.ts'
@@ -25,7 +25,7 @@ export function buildResult(
   search: Search,
   exploration: Exploration,
   liveness: Liveness | null,
-): ResultBeforeWarnings {
+): ResultBeforeCaveats {
   const { space, checker, findings, limits } = search
   const { machine } = space
   const seconds = limits.seconds()
@@ -91,7 +91,7 @@ export function buildResult(
     reason: Object.keys(properties).length === 0 ? 'the model has no properties, so nothing was checked' : null,
     ineffective: instance.actions.flatMap(({ name }, i) => ((taken[i] as number) > 0 && !space.effective.has(i) ? [name] : [])),
     unasked: liveness?.unasked ?? [],
-    misspelt: storesStates ? findMisspeltFields(machine) : [],
+    misspelt: storesStates ? findMisspeltFields(machine).map(({ text }) => text) : [],
     growing: limit === null ? [] : [...new Set([...(exploration.growing ?? []), ...growing])],
     violations: interleaveByProperty(violations).slice(0, limits.maxViolations),
     slots: storesStates ? countDistinctValues(space, limits.reserve) : {},
@@ -104,10 +104,7 @@ export function buildResult(
  * Combines the result of an unfinished search with that of the proof beside it. A proof that has decided the check supplies the counts too.
  * Otherwise it supplies only the verdicts of the properties that it has proved.
  */
-export function addProof(
-  own: ResultBeforeWarnings,
-  { result, isFinal, ...proof }: NonNullable<Exploration['proof']>,
-): ResultBeforeWarnings {
+export function addProof(own: ResultBeforeCaveats, { result, isFinal, ...proof }: NonNullable<Exploration['proof']>): ResultBeforeCaveats {
   if (result !== undefined && isFinal) {
     const { unchecked, swarm, seconds, derived } = own
     const explain = (property: PropertyResult): PropertyResult =>

@@ -1,4 +1,5 @@
 /** Applies the `SearchHooks` of a model to the result of its search. */
+import type { SharedCheckResult } from '../core/caveats.ts'
 import { recoverLimit } from '../core/halt.ts'
 import { replayStates, simulation } from './interpreter/simulation.ts'
 import type { Program } from './language/program.ts'
@@ -8,17 +9,17 @@ import type { Trace } from './language/trace.ts'
 import type { CheckResult, Progress, PropertyResult } from './search/result.ts'
 import { ProgressTimer, progressOf, type Search } from './search/search.ts'
 
-/** A result before its warnings are known. */
-export type ResultBeforeWarnings = Omit<CheckResult, 'unreduced' | 'warnings' | 'untested' | 'summary'>
+/** A result before its caveats are known. */
+export type ResultBeforeCaveats = Omit<CheckResult, 'unreduced' | keyof SharedCheckResult>
 
 /** Returns the result with the verdicts that the hooks decide. The caller must recompute the overall verdict. */
 export function* concludeSearch(
   hooks: SearchHooks,
   search: Search,
-  result: ResultBeforeWarnings,
-): Generator<Progress, ResultBeforeWarnings, void> {
+  result: ResultBeforeCaveats,
+): Generator<Progress, ResultBeforeCaveats, void> {
   const { distinct, generated, depth, levels, violations } = result
-  const undecided = (limit: CheckResult['limit']): ResultBeforeWarnings => {
+  const undecided = (limit: CheckResult['limit']): ResultBeforeCaveats => {
     const message = 'not evaluated, because the search did not finish'
     const verdicts = new Map(hooks.properties.map((name) => [name, { verdict: 'inconclusive', message } as const]))
     return { ...result, limit, properties: withVerdicts(result, (name) => verdicts.get(name)) }
@@ -61,7 +62,7 @@ export function* concludeSearch(
 }
 
 function withVerdicts(
-  { properties }: ResultBeforeWarnings,
+  { properties }: ResultBeforeCaveats,
   verdictOf: (name: string, property: PropertyResult) => FinalVerdict | undefined,
 ): CheckResult['properties'] {
   return Object.fromEntries(

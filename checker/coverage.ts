@@ -1,4 +1,6 @@
-/** Which claims a check result supports, and warnings about those that it seems to support but does not. */
+/** Which claims a check result supports, and the gaps in those that it only seems to support. */
+import type { Caveats } from '../core/caveats.ts'
+import { createGap } from '../core/gaps.ts'
 import { deadlockProperty } from './language/program.ts'
 import type { CheckResult } from './search/result.ts'
 
@@ -35,26 +37,20 @@ export function describeBuiltInChecks(result: Checked): string | null {
 }
 
 /**
- * Returns warnings about ways in which a check has tested less than it seems to.
+ * Returns the caveats about the properties of a check.
  * @param isTla whether the model is a TLA+ specification
  */
-export function findCoverageWarnings(result: Checked & Pick<CheckResult, 'unasked' | 'misspelt'>, isTla: boolean): string[] {
-  return [
-    ...warnOfMissingProperties(result, isTla),
-    ...result.unasked.map((name) => `Property ${name} holds vacuously: no state satisfies its first condition.`),
-    ...result.misspelt.map((field) => `A field may be misspelt: ${field}`),
-  ]
-}
-
-function warnOfMissingProperties(result: Checked, isTla: boolean): string[] {
+export function reviewProperties(result: Checked & Pick<CheckResult, 'unasked'>, isTla: boolean): Caveats {
   const checked = listCheckedProperties(result)
   // `unchecked` has only names, so a deselected `assumptions` is taken to be the placeholder.
   const deselected = result.unchecked.filter((name) => !(isTla && name === assumptionsProperty.name))
-  if ([...checked, ...deselected].some((name) => name !== deadlockProperty)) return []
-  const outcome = checked.length === 0 ? nothingChecked : `${nothingChecked} except for deadlock`
-  return [
-    isTla
-      ? `The configuration names no properties, so ${outcome}. Add an INVARIANT or a PROPERTY to it.`
-      : `The model has no properties, so ${outcome}. Add some to \`properties\`.`,
-  ]
+  if ([...checked, ...deselected].some((name) => name !== deadlockProperty)) {
+    const describe = (name: string): string => `${name} holds vacuously: no state satisfies its first condition.`
+    return { gaps: result.unasked.map((subject) => createGap('vacuous-property', { subject, cause: describe(subject) })) }
+  }
+  const lack = isTla ? 'The configuration names no properties' : 'The model has no properties'
+  const remedy = isTla ? 'Add an INVARIANT or a PROPERTY to it.' : 'Add some to `properties`.'
+  return checked.length === 0
+    ? { gaps: [createGap('no-properties', { cause: `${lack}, so ${nothingChecked}.`, remedy })] }
+    : { untested: [`${lack}, so ${nothingChecked} except for deadlock. ${remedy}`] }
 }

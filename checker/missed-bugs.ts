@@ -1,14 +1,11 @@
-/** Warns if a check passes although one of the model's known bugs is switched on. The pass of its fix would then show nothing. */
+/** Finds the known bugs that are switched on in a check that passes. The pass of their fix would then show nothing. */
+import { createGap, type Gap } from '../core/gaps.ts'
 import { formatConstants } from './language/constants.ts'
 import type { Program } from './language/program.ts'
-import type { Obstacle } from './language/questions.ts'
 import type { CheckResult } from './search/result.ts'
 
-/**
- * Returns an obstacle for each enabled bug of a pass, unless the check has left out the property that the bug violates. Its constants are those
- * that the bug declares, as far as the check has others.
- */
-export function listMissedBugs({ model, bugs, constants: used }: Program, { verdict, unchecked }: CheckResult): Obstacle[] {
+/** Returns a gap for each enabled bug of a pass, unless the check has left out the property that the bug violates. */
+export function listMissedBugs({ model, bugs, constants: used }: Program, { verdict, unchecked }: CheckResult): Gap[] {
   return bugs.flatMap((name) => {
     const { violates, constants: declared = {} } = model.bugs[name] ?? {}
     if (violates !== undefined && unchecked.includes(violates)) return []
@@ -18,19 +15,12 @@ export function listMissedBugs({ model, bugs, constants: used }: Program, { verd
       'the constants may rule it out',
       violates === undefined && unchecked.length > 0 ? 'it may violate an unchecked property' : 'the properties may be too weak',
     ]
-    const advice =
-      Object.keys(constants).length > 0
-        ? `It declares ${formatConstants(constants)}. If it is missed with these too,`
-        : `The model may lack a step that it needs, ${causes.slice(0, -1).join(', ')}, or ${causes.at(-1)}. To find out,`
-    return {
-      warning: `The known bug ${name} ${notFound} ${advice} test that its scenario is possible; see docs/how-to/test-scenarios.md.`,
-      constants,
+    const cause = `The known bug ${name} is switched on, but was not found.`
+    if (Object.keys(constants).length > 0) {
+      const remedy = `Check it with ${formatConstants(constants)}, as it declares.`
+      return createGap('known-bug-missed', { subject: name, cause, remedy, options: { constants } })
     }
+    const guesses = `The model may lack a step that it needs, ${causes.slice(0, -1).join(', ')}, or ${causes.at(-1)}.`
+    return createGap('known-bug-missed', { subject: name, cause: `${cause} ${guesses}` })
   })
-}
-
-const notFound = 'is switched on, but was not found.'
-
-export function isMissedBugWarning(warning: string): boolean {
-  return warning.includes(notFound)
 }

@@ -1,16 +1,26 @@
 /** Detects probable typos in field names. A model that only compares a missing field gets `undefined` and no error. */
+import { createGap, type Gap } from '../core/gaps.ts'
 import type { Json } from '../core/json.ts'
 import { nearest } from '../core/names.ts'
 import type { Machine } from './engine/machine.ts'
 import { isField } from './memo/missing-members.ts'
 
-/** Describes each field that the model read, that no value has, and whose name is close to that of an existing field. */
-export function findMisspeltFields(machine: Machine): string[] {
+/** A field that the model read, that no value has, and whose name is close to that of an existing field. */
+export interface MisspeltField {
+  readonly name: string
+  readonly text: string
+}
+
+export function findMisspeltFields(machine: Machine): MisspeltField[] {
   return [...misspeltMembers(machine), ...misspeltPatterns(machine)]
 }
 
+export function toMisspellingGap({ name, text }: MisspeltField): Gap {
+  return createGap('misspelt-field', { subject: name, cause: `A field may be misspelt: ${text}` })
+}
+
 /** Checks the fields of patterns such as `where({ kind: 'vote' })`, which silently skip elements that lack the field. */
-function misspeltPatterns({ values, memo }: Machine): string[] {
+function misspeltPatterns({ values, memo }: Machine): MisspeltField[] {
   const { patterns } = memo.tracker
   const unknown = new Set(patterns.keys())
   const names = new Set<string>()
@@ -31,11 +41,11 @@ function misspeltPatterns({ values, memo }: Machine): string[] {
     const suggestion = isField(name) ? nearest(name, [...names].filter(isField)) : null
     return suggestion === null
       ? []
-      : [`${values.nameOf(patterns.get(name) as number)} has no element with "${name}"; did you mean "${suggestion}"?`]
+      : [{ name, text: `${values.nameOf(patterns.get(name) as number)} has no element with "${name}"; did you mean "${suggestion}"?` }]
   })
 }
 
-function misspeltMembers(machine: Machine): string[] {
+function misspeltMembers(machine: Machine): MisspeltField[] {
   const suspects = new Map([...machine.memo.tracker.missing].filter(([, { isNear }]) => isNear))
   const clear = (value: Json): void => {
     if (typeof value !== 'object' || value === null) return
@@ -48,5 +58,5 @@ function misspeltMembers(machine: Machine): string[] {
     if (suspects.size === 0) break
     clear(value)
   }
-  return [...suspects.values()].map(({ text }) => text)
+  return [...suspects].map(([name, { text }]) => ({ name, text }))
 }

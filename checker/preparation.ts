@@ -77,6 +77,7 @@ function createUnstartedResult(model: Model, options: CheckOptions, limit: HaltR
     violations: [],
     slots: {},
     guarantee: null,
+    gaps: [],
     warnings: ['The search did not start: the check was still compiling the model, or evaluating its constants or initial states.'],
     untested: [],
   })

@@ -1,10 +1,11 @@
 /** Assembles one planned search, runs its strategy and builds its result. */
+import { mergeCaveats } from '../core/caveats.ts'
 import { UserError } from '../core/errors.ts'
 import { iterateHaltable, recoverLimit } from '../core/halt.ts'
 import type { PreparedSearch } from './bound-probes.ts'
 import { addProof, buildResult, overallVerdict } from './build-result.ts'
-import { concludeSearch, type ResultBeforeWarnings } from './conclude.ts'
-import { findCoverageWarnings } from './coverage.ts'
+import { concludeSearch, type ResultBeforeCaveats } from './conclude.ts'
+import { reviewProperties } from './coverage.ts'
 import { Machine, type MachineOptions } from './engine/machine.ts'
 import { Space } from './engine/space.ts'
 import { StatePropertyChecker } from './engine/state-properties.ts'
@@ -13,6 +14,7 @@ import { isLiveness, requirePredicateResult } from './language/properties.ts'
 import type { Strategy } from './language/trace.ts'
 import { claimsOf, decideLiveness } from './liveness/decide.ts'
 import { findLassosAtLimit } from './liveness/partial.ts'
+import { findMisspeltFields, toMisspellingGap } from './misspelt.ts'
 import { downgradeReason, planSearch, type SearchPlan, type WalkSettings } from './plan.ts'
 import { Inference } from './reduction/inference/inference.ts'
 import { joinLinkedFields } from './reduction/symmetry/joined-shape.ts'
@@ -22,6 +24,7 @@ import { budgetLimit, findLassosInSample, judgeSample } from './sample.ts'
 import { CacheLimiter } from './search/cache-limiter.ts'
 import { summarizeCheck } from './search/caveats.ts'
 import { Findings } from './search/findings.ts'
+import { listUnreturnedOperations } from './search/monitored-operations.ts'
 import { NetworkWatch } from './search/network-watch.ts'
 import type { CheckResult, Limit, Progress } from './search/result.ts'
 import { type Exploration, enumerateInitialStates, progressOf, type Search, type SearchRun } from './search/search.ts'
@@ -86,17 +89,18 @@ export function* runSearch(
   const result = plan.sampleWork === null ? concluded : judgeSample(concluded, search, liveness)
   if (proof?.isFinal) return summarizeCheck({ ...(proof.result as CheckResult), ...result })
   for (const { trace } of result.violations) verifyObsoleteInTrace(search, trace)
-  const walkWarnings = options.walked?.threads.flat().flatMap((batch) => batch.warnings) ?? []
-  const modelWarnings = new Set([...instance.warnings(), ...walkWarnings])
-  const warnings = [
-    ...modelWarnings,
-    ...findCoverageWarnings(result, instance.tlc !== null),
-    ...(complete ? networks.unhandled.listWarnings() : []),
-    ...(search.reduction?.warnings ?? []),
-    ...(result.limit === 'memory' && limits.wasHeapFull() ? [fullHeapWarning] : []),
-  ]
+  const isAdvised = instance.model.spec.isGenerated !== true
+  const caveats = mergeCaveats([
+    instance.listCaveats(),
+    ...(options.walked?.threads.flat().map((batch) => batch.caveats) ?? []),
+    reviewProperties(result, instance.tlc !== null),
+    { gaps: isAdvised && result.misspelt.length > 0 ? findMisspeltFields(search.space.machine).map(toMisspellingGap) : [] },
+    { gaps: isAdvised && complete ? [...networks.unhandled.listGaps(), ...listUnreturnedOperations(search)] : [] },
+    search.reduction?.caveats ?? {},
+    { warnings: result.limit === 'memory' && limits.wasHeapFull() ? [fullHeapWarning] : [] },
+  ])
   const reduction = networks.describeReduction(downgradeReason(plan, 'reduce'), downgradeReason(plan, 'infer'), result)
-  return summarizeCheck({ ...result, unreduced: downgradeReason(plan, 'symmetry'), ...reduction, warnings, untested: [] })
+  return summarizeCheck({ ...result, unreduced: downgradeReason(plan, 'symmetry'), ...reduction, ...caveats })
 }
 
 /** Adds the lassos in the part of the state graph that an unfinished search has explored. */
@@ -124,7 +128,7 @@ export function* findInitialStates(instance: Program, search: Search): Generator
   }
 }
 
-function* applySearchHooks(search: Search, result: ResultBeforeWarnings): Generator<Progress, ResultBeforeWarnings, void> {
+function* applySearchHooks(search: Search, result: ResultBeforeCaveats): Generator<Progress, ResultBeforeCaveats, void> {
   const { model, constants } = search.space.machine.program
   const hooks = model.spec.searchHooks?.(constants)
   if (hooks === undefined) return result

@@ -4,7 +4,7 @@
  */
 import { clamp } from '../core/collections.ts'
 import { formatSteps, plural } from '../core/text/quantities.ts'
-import type { ResultBeforeWarnings } from './conclude.ts'
+import type { ResultBeforeCaveats } from './conclude.ts'
 import { describeBuiltInChecks, nothingChecked } from './coverage.ts'
 import type { Program } from './language/program.ts'
 import { isLiveness, type Property } from './language/properties.ts'
@@ -52,7 +52,7 @@ export function* findLassosInSample(search: Search, exploration: Exploration): G
  * Adds `sample` and its `reason` to an inconclusive result, and returns any other result unchanged.
  * @param liveness the analysis of the state graph, if the search finished within its budget
  */
-export function judgeSample(result: ResultBeforeWarnings, search: Search, liveness: Liveness | null): ResultBeforeWarnings {
+export function judgeSample(result: ResultBeforeCaveats, search: Search, liveness: Liveness | null): ResultBeforeCaveats {
   const { verdict, limit, levels, swarm } = result
   if (verdict !== 'inconclusive') return result
   const objection = findObjection(result, search, liveness)
@@ -101,7 +101,7 @@ function isMachineClosed({ boundary, premises, fairSteps }: Program): boolean {
 }
 
 /** Returns why a sample without a violation cannot be accepted, as a clause, or `null` if it can. */
-function findObjection(result: ResultBeforeWarnings, search: Search, liveness: Liveness | null): string | null {
+function findObjection(result: ResultBeforeCaveats, search: Search, liveness: Liveness | null): string | null {
   const { limit, swarm } = result
   const { model, constants, properties } = search.space.machine.given
   const reason = result.reason ?? model.spec.searchHooks?.(constants)?.omission ?? null

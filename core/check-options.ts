@@ -29,7 +29,13 @@ export const rejectingSignalRule: OptionRule = {
   fits: (value) => functionRule.fits(Object(value).throwIfAborted),
 }
 
+/** The option of the checks that can have gaps. */
+export interface AcceptOptions {
+  /** The names of the gaps that do not keep the check from passing, as its report prints them. The summary still names them. */
+  readonly accept?: readonly string[]
+}
+
 export const acceptRule: OptionRule = {
-  expected: "a list of names, as in ['sandbox.example.com']",
+  expected: 'a list of names, as the report prints them',
   fits: (value) => Array.isArray(value) && value.every((entry) => typeof entry === 'string'),
 }

@@ -1,6 +1,9 @@
 /** Suggestions for misspelled names in error messages. */
 import { closest, distance } from 'fastest-levenshtein'
 
+/** The length from which a name that is close to another is probably a typo. Any two shorter names are close. */
+export const typoLengthMin = 4
+
 /** Returns the candidate closest to `name` by edit distance, or `null` if none is close enough to be a likely misspelling. */
 export function nearest(name: string, candidates: readonly string[]): string | null {
   if (candidates.length === 0) return null

@@ -190,6 +190,7 @@ export async function testGuarantees(
     database: database.name,
     verdict: worstVerdict(guarantees.map(({ verdict }) => verdict)),
     guarantees,
+    gaps: [],
     untested,
     warnings: [...database.warnings, ...warnings],
   }

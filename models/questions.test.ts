@@ -8,17 +8,17 @@ const derivedBy = (model: Model, options: ProgramOptions) =>
 
 describe.each(protocols)('$name', (model) => {
   it('derives nothing for its default check', () => {
-    expect(program(model).selection).toMatchObject({ derived: [], obstacles: [] })
+    expect(program(model).selection).toMatchObject({ derived: [], gaps: [] })
   })
 
   it('has every property that it offers, without an obstacle, and keeps the constants when all are set', () => {
     for (const name of [...program(model).properties.keys(), ...Object.keys(model.spec.questions?.enablers ?? {})]) {
       const { constants, properties, selection } = program(model, { properties: [name] })
-      expect([[...properties.keys()], selection.obstacles], name).toEqual([[name], []])
+      expect([[...properties.keys()], selection.gaps], name).toEqual([[name], []])
       expect(program(model, { constants, properties: [name] }).selection, name).toMatchObject({
         values: constants,
         derived: [],
-        obstacles: [],
+        gaps: [],
       })
     }
   })
@@ -65,18 +65,18 @@ it.each([0, 1, 2])('loses a write under last-writer-wins with skew=%i', (skew) =
 
 it('warns if reads with a sloppy quorum are fresh for lack of nodes', () => {
   const constants = { quorum: 'sloppy', N: 2, R: 2, W: 2, partitions: 1 }
-  const { verdict, obstacles = [] } = check(dynamo, { constants, properties: ['freshReads'] })
-  expect([verdict, obstacles.map((obstacle) => obstacle.constants)]).toMatchObject(['holds', [{ nodes: 4 }]])
+  const { verdict, gaps } = check(dynamo, { constants, properties: ['freshReads'] })
+  expect([verdict, gaps.map((gap) => gap.options?.constants)]).toMatchObject(['holds', [{ nodes: 4 }]])
   expect(check(dynamo, { constants: { ...constants, nodes: 4 }, properties: ['freshReads'] }).verdict).toBe('violated')
 })
 
 it('warns if one workload cannot test all the named properties', () => {
-  const { verdict, warnings, obstacles } = check(transactions, {
+  const { verdict, warnings, gaps } = check(transactions, {
     constants: { control: 'snapshot-first-updater-wins' },
     properties: ['P4', 'A5B'],
   })
   expect([verdict, warnings]).toEqual(['holds', [expect.stringContaining('proves little with workload=lost-update')]])
-  expect(obstacles?.[0]?.constants).toEqual({ workload: 'write-skew' })
+  expect(gaps[0]?.options?.constants).toEqual({ workload: 'write-skew' })
 })
 
 it.each([
@@ -85,8 +85,8 @@ it.each([
   [{ N: 2 }, []],
   [{ N: 1, quorum: 'sloppy' }, []],
 ])('warns of the availability of %j only if every coordinator can crash', (constants, remedies) => {
-  const { verdict, obstacles = [] } = check(dynamo, { constants: { ...constants, R: 1, W: 1 }, properties: ['availability'] })
-  expect([verdict, obstacles.map((obstacle) => obstacle.constants)]).toEqual(['holds', remedies])
+  const { verdict, gaps } = check(dynamo, { constants: { ...constants, R: 1, W: 1 }, properties: ['availability'] })
+  expect([verdict, gaps.map((gap) => gap.options?.constants)]).toEqual(['holds', remedies])
 })
 
 it('does not claim that a pass also holds with a bound at which it would warn', () => {

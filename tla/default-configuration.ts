@@ -1,5 +1,7 @@
 /** Chooses what to check in a specification that has no configuration. */
+import type { Caveats } from '../core/caveats.ts'
 import { UserError } from '../core/errors.ts'
+import { createGap } from '../core/gaps.ts'
 import { Diagnostics } from './diagnostics.ts'
 import { defaultInitValue } from './pluscal/tree.ts'
 import { ModuleResolver } from './resolve/modules.ts'
@@ -9,7 +11,7 @@ import { sourceName } from './syntax/tree.ts'
 export interface DefaultConfiguration {
   readonly text: string
   /** Tells the user what was assumed, and what was not checked. */
-  readonly warning: string
+  readonly caveats: Caveats
 }
 
 /**
@@ -40,10 +42,9 @@ export function createDefaultConfiguration(source: SpecificationSource, missing:
     throw new UserError('bad-file', `${missing}: file not found, and ${source.file} ${reason}; create it with: ${statements.join(' ')}`)
   }
   const text = behaviour.join(' ')
-  return {
-    text,
-    warning: hasVariables
-      ? `${missing} was not found, so the check assumed ${behaviour.join(' and ')}, and no invariant or property was checked. To check one, create that file with: ${text} INVARIANT YourInvariant`
-      : `${missing} was not found, and the module has no variables, so only its ASSUMEs were checked.`,
-  }
+  if (!hasVariables)
+    return { text, caveats: { untested: [`${missing} was not found, and the module has no variables, so only its ASSUMEs were checked.`] } }
+  const cause = `${missing} was not found, so the check assumed ${behaviour.join(' and ')}, and no invariant or property was checked.`
+  const remedy = `Create that file with \`${text} INVARIANT YourInvariant\`.`
+  return { text, caveats: { gaps: [createGap('no-configuration', { cause, remedy })] } }
 }

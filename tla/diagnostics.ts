@@ -1,4 +1,5 @@
-/** Collects the warnings about a specification. */
+/** Collects the warnings about a specification, and the limits of what its check covers. */
+import { CaveatLog, type Caveats } from '../core/caveats.ts'
 import { UserError } from '../core/errors.ts'
 import { placeText } from './syntax/tokens.ts'
 import type { SourcePlace } from './syntax/tree.ts'
@@ -8,7 +9,7 @@ const warningsMax = 20
 
 export class Diagnostics {
   readonly isStrict: boolean
-  readonly #warnings: Set<string> = new Set()
+  readonly #log: CaveatLog = new CaveatLog()
 
   constructor(isStrict: boolean) {
     this.isStrict = isStrict
@@ -16,7 +17,12 @@ export class Diagnostics {
 
   /** Records a warning once. `message` has no final full stop. */
   warn(place: SourcePlace | null, message: string): void {
-    this.#warnings.add(`${locate(place, message)}.`)
+    this.#log.addWarning(`${locate(place, message)}.`)
+  }
+
+  /** Like `warn`, for cases that the specification itself leaves out of the check. */
+  limitScope(place: SourcePlace, message: string): void {
+    this.#log.addUntested(`${locate(place, message)}.`)
   }
 
   /**
@@ -28,10 +34,10 @@ export class Diagnostics {
     this.warn(place, `${message} (TLC rejects this)`)
   }
 
-  get warnings(): readonly string[] {
-    const all = [...this.#warnings]
-    if (all.length <= warningsMax) return all
-    return [...all.slice(0, warningsMax), `The specification has ${all.length - warningsMax} more warnings.`]
+  get caveats(): Caveats {
+    const { warnings, untested } = this.#log.list()
+    const rest = warnings.length > warningsMax ? [`The specification has ${warnings.length - warningsMax} more warnings.`] : []
+    return { warnings: [...warnings.slice(0, warningsMax), ...rest], untested }
   }
 }
 

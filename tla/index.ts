@@ -8,9 +8,11 @@
  * console.log(check(loadTla('Lease.tla')).verdict)
  * @module
  */
+
 import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { Model } from '../checker/index.ts'
+import { mergeCaveats } from '../core/caveats.ts'
 import { UserError } from '../core/errors.ts'
 import { getOrMake } from '../core/get-or-make.ts'
 import { createDefaultConfiguration } from './default-configuration.ts'
@@ -28,7 +30,7 @@ import type { Module } from './syntax/tree.ts'
 export interface TlaOptions {
   /**
    * The path of a TLC configuration file, or of a module with a CONFIG block. Defaults to the module's path with the extension `.cfg`, and
-   * then to its own block. Without either, `Spec` or else `Init` and `Next` are checked for deadlock only, with a warning.
+   * then to its own block. Without either, `Spec` or else `Init` and `Next` are checked for deadlock only, which is a gap.
    */
   readonly config?: string
   /** Rejects everything that TLC rejects. By default, a specification with a clear meaning is checked, with warnings. */
@@ -76,7 +78,7 @@ export function loadTla(path: string, options: TlaOptions = {}): Model {
   const configuration = given ?? parseConfiguration(assumed?.text ?? '', 'the default configuration')
   return modelOf(source, options.strict ? configuration : algorithms.assignDefaultInitValue(source.module, configuration), {
     ...options,
-    listFileWarnings: () => [...algorithms.listWarnings(configuration), ...(assumed ? [assumed.warning] : [])],
+    listFileCaveats: () => mergeCaveats([algorithms.listCaveats(configuration), assumed?.caveats ?? {}]),
     actionPlaces: algorithms.actionPlaces,
   })
 }

@@ -14,6 +14,7 @@ import type {
   TlcFormat,
 } from '../checker/internal.ts'
 import { assumptionsProperty } from '../checker/internal.ts'
+import { mergeCaveats } from '../core/caveats.ts'
 import { memoize } from '../core/collections.ts'
 import { UserError } from '../core/errors.ts'
 import { getOrMake } from '../core/get-or-make.ts'
@@ -45,7 +46,7 @@ interface ModelSettings extends TlaSettings {
   readonly actionPlaces?: ReadonlyMap<string, SourcePlace>
 }
 
-const loopWarning =
+const undetectedLoops =
   'The walks cannot find a liveness violation that loops, because the specification draws random values or reads its level, so no state repeats.'
 
 /** Builds the model of a parsed module. The specification is compiled lazily, once per assignment of constants. */
@@ -125,11 +126,12 @@ export function modelOf(source: SpecificationSource, configuration: TlcConfigura
         ]),
       )
     },
-    warnings: (c) => [
-      ...(settings.listFileWarnings?.() ?? []),
-      ...at(c).diagnostics.warnings,
-      ...(settings.isSimulated && isLive(at(c)) ? [loopWarning] : []),
-    ],
+    caveats: (c) =>
+      mergeCaveats([
+        settings.listFileCaveats?.() ?? {},
+        at(c).diagnostics.caveats,
+        { untested: settings.isSimulated && isLive(at(c)) ? [undetectedLoops] : [] },
+      ]),
     releaseValues: (c) => {
       at(c).labels.clear()
       releaseStoredValues()

@@ -1,5 +1,7 @@
 /** Compiles a module and its configuration into initial states, actions and properties. */
+
 import type { StateEquivalence, StatePredicate, StepPredicate, Symmetry, TemporalFormula } from '../checker/internal.ts'
+import type { Caveats } from '../core/caveats.ts'
 import { UserError } from '../core/errors.ts'
 import { listByAppearance } from './appearance.ts'
 import { CodeGenerator, type GeneratedFunction } from './codegen/generator.ts'
@@ -39,8 +41,8 @@ export interface TlaSettings {
   /** Selects the evaluation mode `simulated`. */
   readonly isSimulated?: boolean
   readonly trustSymmetry?: boolean
-  /** Returns the warnings about the files that have been read. */
-  readonly listFileWarnings?: () => readonly string[]
+  /** Returns the caveats about the files that have been read. */
+  readonly listFileCaveats?: () => Caveats
 }
 
 /** A function of a state, or of the two states of a step. */
@@ -102,7 +104,7 @@ export class Specification {
       drawPlaces: settings.isSimulated ? findDrawPlaces(this.#program, configuration) : new Set(),
       checksDeadlock: configuration.checkDeadlock,
       evaluate: (name, mode) => this.#compiler.code(this.named(name).body, this.#root, mode).run(),
-      warn: (place, message) => this.diagnostics.warn(place, message),
+      diagnostics: this.diagnostics,
       textOf: (value) => this.#machine.rules.order.textOf(value),
       recordOf: (s) => functionOf([...this.variables(s)]),
     })

@@ -6,8 +6,8 @@
  */
 
 import { type CheckOptions, type CheckResult, check, isModel, type Model, type Verdict } from '../../checker/index.ts'
-import { describeNeedlessFaults, describeVerdict, listProbeFindings, probeFaults } from '../../checker/internal.ts'
-import { type Caveats, describeWarningFailure, printCaveats } from '../../core/caveats.ts'
+import { describeDefaultBounds, describeNeedlessFaults, describeVerdict, probeFaults } from '../../checker/internal.ts'
+import { type Caveats, describeOpenGaps, describeWarningFailure, formatCaveats, printCaveats } from '../../core/caveats.ts'
 import type { SharedCheckOptions } from '../../core/check-options.ts'
 import { clock } from '../../core/clock.ts'
 import { badArgument } from '../../core/errors.ts'
@@ -55,13 +55,10 @@ export function evaluateBreaks(
   property: string,
   options: ModelAssertionOptions = {},
 ): AssertionOutcome {
-  return evaluateCheck(
-    isNegated,
-    subject,
-    { ...options, properties: [property] },
-    'violated',
-    ({ properties }) => properties[property]?.verdict ?? 'inconclusive',
-  )
+  return evaluateCheck(isNegated, subject, { ...options, properties: [property] }, 'violated', (result) => {
+    const verdict = result.properties[property]?.verdict ?? 'inconclusive'
+    return verdict === 'holds' && describeOpenGaps(result) !== null ? 'inconclusive' : verdict
+  })
 }
 
 const sampleAdvice = 'If the search cannot finish, accept a sample: pass { requireExhaustive: false } in place of limits and a strategy.'
@@ -75,14 +72,6 @@ function evaluateCheck(
 ): AssertionOutcome {
   const model = requireModel(subject)
   const result = check(model, toCheckOptions(model.name, given))
-  const beyond = listProbeFindings(result)
-  const warnings = result.warnings.map((warning) => {
-    const finding = beyond.find((candidate) => candidate.warning === warning)
-    if (finding === undefined) return warning
-    // The options of a finding name a strategy, which a sample does not allow.
-    const options = { ...finding.options, ...(given.requireExhaustive === false && { requireExhaustive: true }) }
-    return `${warning} To see the trace, add the options ${JSON.stringify(options)}.`
-  })
   const isSampled = result.sample?.isAccepted === true
   const pass = passes(isNegated, isSampled ? 'holds' : verdictOf(result), wanted)
   // A test that passes shows no message, and this one must not be mistaken for a proof.
@@ -91,7 +80,7 @@ function evaluateCheck(
   const isUnfinished = result.verdict === 'inconclusive' && result.limit !== null
   const advice = expectsSuccess && isUnfinished && given.requireExhaustive === undefined ? `\n${sampleAdvice}` : ''
   const outcome = { pass, message: () => `${describeCheck(model, shortenTrace(model, result), given)}${advice}` }
-  return applyCaveats(isNegated, model.name, outcome, { ...result, warnings }, given)
+  return applyCaveats(isNegated, model.name, outcome, { ...result, gaps: result.gaps.filter(({ isAccepted }) => isAccepted) }, given)
 }
 
 /** @param callerFiles the files that the entries of programs are relative to */
@@ -220,5 +209,16 @@ function describeCheck(model: Model, result: CheckResult, options: CheckOptions)
   const [violation] = result.violations
   // Only a test that fails pays for this search, so it runs by default.
   const faults = describeNeedlessFaults(options.probeBounds === undefined ? probeFaults(model, result, options) : result)
-  return [describeVerdict(result), ...verdicts, ...faults, ...(violation ? ['', showTrace(model, violation.trace)] : [])].join('\n')
+  const gaps = result.gaps.flatMap((gap) => {
+    const command = gap.options === undefined ? [] : `To test it, add the options ${JSON.stringify(gap.options)}.`
+    return gap.isAccepted ? [] : formatCaveats({ gaps: [gap] }).concat(command)
+  })
+  return [
+    describeVerdict(result),
+    ...describeDefaultBounds(result),
+    ...gaps,
+    ...verdicts,
+    ...faults,
+    ...(violation ? ['', showTrace(model, violation.trace)] : []),
+  ].join('\n')
 }

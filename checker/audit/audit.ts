@@ -15,7 +15,7 @@ import type { Program } from '../language/program.ts'
 import { claimsAbsence } from '../search/caveats.ts'
 import type { CheckResult } from '../search/result.ts'
 import type { Search } from '../search/search.ts'
-import { type AuditFinding, formatWarning } from './difference.ts'
+import { type AuditFinding, toGap } from './difference.ts'
 import { type CheckedAction, type CheckedState, listPrefixes, listSteps, type Path, PathBuilder } from './paths.ts'
 import { Replayer } from './replay.ts'
 
@@ -36,13 +36,12 @@ const plainShare = 1 / 4
 /** The share of the budget for the shortest paths. The rest is for random walks. */
 const shortShare = 1 / 2
 /** The maximum number of differences to report. Further differences are mostly consequences of the same mistake. */
-const warningsMax = 3
+const differencesMax = 3
 
-/** Replays the traces of a finished search and a sample of its paths on ordinary objects, and warns where the results differ. */
+/** Replays the traces of a finished search and a sample of its paths on ordinary objects, and returns a gap where the results differ. */
 export function audit(search: Search, result: CheckResult): AuditResult {
   const { given: program, memo } = search.space.machine
-  if (!memo.checkPurity || program.tlc !== null || program.model.spec.valueSemantics === true)
-    return { warnings: [], isSearchInvalid: false }
+  if (!memo.checkPurity || program.tlc !== null || program.model.spec.valueSemantics === true) return { isSearchInvalid: false }
   const auditor = new Auditor(search, result)
   const untested = listUncheckedCode(program)
   let isSearchInvalid = false
@@ -55,8 +54,8 @@ export function audit(search: Search, result: CheckResult): AuditResult {
   } catch (error) {
     untested.push(`The comparison with plain JavaScript stopped early (${recoverLimit(error)}). Raise the limits to complete it.`)
   }
-  const warnings = auditor.differences.map((difference) => formatWarning(program, difference))
-  return { warnings, untested: claimsAbsence(result) ? untested : [], isSearchInvalid }
+  const gaps = auditor.differences.map((difference) => toGap(program, difference))
+  return { gaps, untested: claimsAbsence(result) ? untested : [], isSearchInvalid }
 }
 
 /** Selects the paths of one audit, and collects the differences that their replays show. */
@@ -82,7 +81,7 @@ class Auditor {
   /** The differences with the shortest paths, at most one for each action or property. */
   get differences(): AuditFinding[] {
     const sorted = sortBy(this.#found, ({ path }) => listSteps(path).length)
-    return uniqBy(sorted, ({ definition }) => JSON.stringify(definition)).slice(0, warningsMax)
+    return uniqBy(sorted, ({ definition }) => JSON.stringify(definition)).slice(0, differencesMax)
   }
 
   /** Replays every counterexample and witness. */

@@ -1,5 +1,7 @@
-/** The wording of the audit's warnings. */
+/** The wording of the audit's findings. */
+
 import { inspect } from 'node:util'
+import { createGap, type Gap } from '../../core/gaps.ts'
 import { locateDefinitions } from '../language/calls/definition-sites.ts'
 import { modelLocation } from '../language/calls/source-location.ts'
 import { isHiddenCell } from '../language/plain/decoded-cells.ts'
@@ -31,7 +33,7 @@ const remedies = {
   fields: 'Keep everything that changes in the state, and let each codec encode all of its value.',
 }
 
-/** The maximum number of steps in a warning. A longer path is shown by its last steps. */
+/** The maximum number of steps that are shown. A longer path is shown by its last steps. */
 const shownStepsMax = 30
 
 export function describeMismatch({ subject, replayed, checked }: Mismatch): string {
@@ -46,7 +48,7 @@ export function formatCall(name: string, args: readonly unknown[]): string {
   return args.length === 0 ? name : `${name}(${args.map(formatValue).join(', ')})`
 }
 
-export function formatWarning(program: Program, { path, text, definition, error }: AuditFinding): string {
+export function toGap(program: Program, { path, text, definition, error }: AuditFinding): Gap {
   const { slots } = program.shape
   const location =
     modelLocation(error) || (definition === null ? '' : (locateDefinitions(program, definition.section).get(definition.name) ?? ''))
@@ -57,7 +59,8 @@ export function formatWarning(program: Program, { path, text, definition, error 
   const start =
     chosen.length === 0 ? '' : ` (starting with ${chosen.map(({ name }) => `${name} = ${formatValue(values[name])}`).join(', ')})`
   const when = steps.length === 0 ? 'In the initial state' : `After ${steps.join(' → ')}`
-  return `${location && `${location}: `}${when}${start}, ${text}. ${slots.every(isHiddenCell) ? remedies.fields : remedies.slots}`
+  const remedy = slots.every(isHiddenCell) ? remedies.fields : remedies.slots
+  return createGap('differs-from-javascript', { cause: `${location && `${location}: `}${when}${start}, ${text}.`, remedy })
 }
 
 function formatValue(value: unknown): string {

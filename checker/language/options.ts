@@ -32,4 +32,5 @@ export const checkOptionNames = [
   'signal',
   'onProgress',
   'failOnWarning',
+  'accept',
 ] as const

@@ -308,18 +308,20 @@ function requireClearOptions(name: string, { options, first, members, usesIds }:
 }
 
 /**
- * Returns a warning for each string that some source text compares with an `at`, and that resembles a label without being one. Such a
+ * @throws UserError `bad-model` if some source text compares an `at` with a string that resembles a label without being one. Such a
  * comparison is always false, and types reject it only outside `actions`.
  */
-export function warnOfMisspeltLabels(layout: Layout, source: string): string[] {
+export function rejectMisspeltLabels(layout: Layout, source: string): void {
   const labels = listProcesses(layout).flatMap(([, { labels }]) => [...labels, ...endings])
-  if (labels.length === 0) return []
+  if (labels.length === 0) return
   const list = (pattern: RegExp): string[] => [...source.matchAll(pattern)].map(([, , text = '']) => text)
   const known = [...labels, ...list(/\bat\s*[:=]\s*(['"])(.*?)\1/g)]
-  return [...new Set(list(/\bat\s*[!=]==?\s*(['"])(.*?)\1/g))].flatMap((text) => {
-    const meant = known.includes(text) ? null : nearest(text, labels)
-    return meant === null ? [] : `The model compares \`at\` with "${text}", which is no label. Did you mean "${meant}"?`
-  })
+  for (const text of list(/\bat\s*[!=]==?\s*(['"])(.*?)\1/g)) {
+    // A step that only other constants or a bug add is still written in the source.
+    const isDeclared = known.includes(text) || source.split(/[^\w$'"]+/).includes(text)
+    const meant = isDeclared ? null : nearest(text, labels)
+    if (meant !== null) throw badModel(`it compares \`at\` with "${text}", which is no label; did you mean "${meant}"?`)
+  }
 }
 
 /** Returns a test of whether all processes have ended, or `null` if the layout has none. */

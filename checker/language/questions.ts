@@ -56,10 +56,10 @@ export interface Question<C = ConstantValues> {
    * or if the check only changes bounds of the default question.
    */
   choose(values: Partial<C>, why: string): void
-  /** Sets constants without which the check cannot fail. They override a bug or a preset. If the user's own do not allow it, a pass warns. */
+  /** Sets constants without which the check cannot fail. They override a bug or a preset. If the user's own do not allow it, that is a gap. */
   require(values: Partial<C>, why: string): void
-  /** Adds a warning to a pass, which recommends another check with these values. */
-  warn(values: Partial<C>, sentence: string): void
+  /** Makes a pass inconclusive, because the check could fail only with these values. */
+  reportGap(values: Partial<C>, sentence: string): void
 }
 
 /** Constants that the model has chosen to suit the properties and the other constants of a check. */
@@ -67,12 +67,4 @@ export interface DerivedConstants {
   readonly constants: Readonly<Record<string, ConstantValue>>
   /** The reason for the choice. */
   readonly why: string
-}
-
-/** A reason why a check has not tested all that it asks about, which is usually its constants. */
-export interface Obstacle {
-  /** The warning, which `warnings` also contains. */
-  readonly warning: string
-  /** The values that remove the obstacle. It is empty if none are known. */
-  readonly constants: Readonly<Record<string, ConstantValue>>
 }

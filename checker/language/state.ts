@@ -1,5 +1,6 @@
 /** The types of the state object that model functions receive, and the flattening of a layout into numbered slots. */
 
+import type { CaveatLog } from '../../core/caveats.ts'
 import { CellCodec } from '../values/cell-codec.ts'
 import type { ValueRegistry } from '../values/registry.ts'
 import { type SlotNode, StateObjects } from './calls/state-view.ts'
@@ -54,7 +55,7 @@ export interface PlainStateOptions {
   readonly registry: ValueRegistry
   /** The prototype of the object that `state` returned. */
   readonly prototype: object
-  readonly warnings: Set<string>
+  readonly caveats: CaveatLog
 }
 
 function createPlainFields(slots: readonly FlatSlot[], layout: Layout, { prototype, ...rules }: PlainStateOptions): PlainFields {

@@ -1,4 +1,5 @@
 /** The parts of a model's state as ordinary JavaScript values. The audit and swarm walks both build their states from them. */
+import { CaveatLog } from '../../core/caveats.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { canonicalKey, type Json, sameJson } from '../../core/json.ts'
 import type { ActionRecord } from '../language/actions.ts'
@@ -34,7 +35,7 @@ export function declareAgain({ model, parameters }: Program): Declaration {
   return {
     declared,
     layout,
-    actions: withFaults(layout, declareActions(model, layout, parameters, new Set())),
+    actions: withFaults(layout, declareActions(model, layout, parameters, new CaveatLog())),
   }
 }
 

@@ -1,19 +1,38 @@
 /** The sentences that qualify the verdicts of checks. */
 
-import { type SharedCheckResult, summarize } from '../../core/caveats.ts'
+import { acceptGaps, describeOpenGaps, type SharedCheckResult, summarize } from '../../core/caveats.ts'
+import { pick } from '../../core/collections.ts'
 import { joinWithAnd, plural } from '../../core/text/quantities.ts'
 import { formatConstants } from '../language/constants.ts'
 import { type CheckResult, isSuccess, type Limit, type PropertyResult } from './result.ts'
 
 /** Returns the result with its `summary`. Call it again after changing the verdict or the caveats. */
 export function summarizeCheck<Result extends Omit<CheckResult, 'summary'>>(result: Result): Result & SharedCheckResult {
-  return { ...result, ...summarize([describeVerdict(result), ...describeNeedlessFaults(result)], result) }
+  return { ...result, ...summarize([describeVerdict(result), ...describeDefaultBounds(result), ...describeNeedlessFaults(result)], result) }
+}
+
+/** Accepts the named gaps, and makes a pass inconclusive if any other remains. A witness does not depend on them. */
+export function applyGaps(result: CheckResult, accept: readonly string[] | undefined): CheckResult {
+  const isPass = isSuccess(result) && result.witness === null
+  const judged = { ...result, ...acceptGaps(result, accept, isPass) }
+  const reason = isPass ? describeOpenGaps(judged) : null
+  if (reason === null) return judged
+  return { ...judged, verdict: 'inconclusive', reason, ...(result.sample && { sample: { ...result.sample, isAccepted: false } }) }
+}
+
+/** Returns a line about the search that held before a violation beyond its bounds was found, or no line if there was none. */
+export function describeDefaultBounds({ beyondBounds }: Pick<CheckResult, 'beyondBounds'>): string[] {
+  if (beyondBounds === undefined) return []
+  const { constants, distinct } = beyondBounds.within
+  const defaults = formatConstants(pick(constants, Object.keys(beyondBounds.constants)))
+  return [`no violation with the default ${defaults} (${plural(distinct, 'state')}); if that is all you mean to check, set it yourself`]
 }
 
 /** Describes the verdict in one line, with the reason if the search is incomplete. */
-export function describeVerdict({ model, verdict, distinct, reason, limit }: Omit<CheckResult, 'summary'>): string {
+export function describeVerdict({ model, verdict, distinct, reason, limit, beyondBounds }: Omit<CheckResult, 'summary'>): string {
+  const where = beyondBounds === undefined ? '' : ` with ${formatConstants(beyondBounds.constants)}`
   const why = reason ?? (limit && describeStop(limit))
-  return `${model}: ${verdict}, ${plural(distinct, 'state')}${why === null ? '' : `; ${why}`}`
+  return `${model}: ${verdict}${where}, ${plural(distinct, 'state')}${why === null ? '' : `; ${why}`}`
 }
 
 /** Returns a line that names the faults which the first counterexample could do without, or no line if none are known. */

@@ -2,10 +2,10 @@
 
 import type { SharedCheckResult } from '../../core/caveats.ts'
 import type { ConstantValue } from '../language/constants.ts'
-import type { DerivedConstants, Obstacle } from '../language/questions.ts'
+import type { DerivedConstants } from '../language/questions.ts'
 import type { PropertyKind, Strategy, Trace } from '../language/trace.ts'
 
-/** The outcome of a check. `inconclusive` means that it found no violation but cannot rule one out, as when a limit stops it. */
+/** The outcome of a check. `inconclusive` means that it found no violation but cannot rule one out, as when a limit stops it or it has a gap. */
 export type Verdict = 'holds' | 'violated' | 'inconclusive'
 /** What ended a check early: one of its limits, or an interruption by its `signal`. */
 export type Limit = 'states' | 'depth' | 'time' | 'memory' | 'walks' | 'interrupted'
@@ -30,7 +30,7 @@ export interface Progress {
   readonly walks?: number
   /** The spent part of the budget of a sample, or of the searches of `probeBounds`, from 0 to 1. It is absent in other searches. */
   readonly budgetSpent?: number
-  /** Whether the extra searches of the option `probeBounds` are running. The check then holds, and the counts are its final ones. */
+  /** Whether the extra searches of the option `probeBounds` are running. The check's own search then holds, and the counts are its final ones. */
   readonly isProbing?: true
   /** Whether a sample of the states has shown that the search would gain from the option `reduce`. */
   readonly suggestsReduce?: true
@@ -122,15 +122,25 @@ export interface NeedlessFaults {
   readonly constants: Readonly<Record<string, 0>>
 }
 
-/** The verdict of a check, with its counterexamples, warnings and statistics. */
+/** The verdict of a check, with its counterexamples, gaps and statistics. */
 export interface CheckResult extends SharedCheckResult {
   readonly model: string
   /** The values of all constants, defaults included. */
   readonly constants: Readonly<Record<string, ConstantValue>>
   /** The constants that the model chose to suit the check, with the reasons. Absent if there are none. */
   readonly derived?: readonly DerivedConstants[]
-  /** The settings that keep this pass from answering the question, each with its remedy. Absent if there are none. */
-  readonly obstacles?: readonly Obstacle[]
+  /**
+   * Present if the search with the default bounds holds, and one of the option `probeBounds` has found a violation. The other members
+   * then describe the second search.
+   */
+  readonly beyondBounds?: {
+    /** The constants that differ from those of the first search. */
+    readonly constants: Readonly<Record<string, ConstantValue>>
+    /** The options that reproduce the violation, if they are added to those of the check. */
+    readonly options: NonNullable<BoundProbe['options']>
+    /** The result of the first search. */
+    readonly within: CheckResult
+  }
   /** The model's description of what a check with these constants covers. Absent if it has no `scope`. */
   readonly scope?: string
   /** The model's description of the design that was checked. Absent if it has no `design`. */

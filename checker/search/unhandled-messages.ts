@@ -1,11 +1,13 @@
 /**
- * Warns of a kind of message that is in flight in an explored state, but that no handler accepts in any. Such messages stay in the network,
+ * Finds a kind of message that is in flight in an explored state, but that no handler accepts in any. Such messages stay in the network,
  * so a forgotten `on.receive` would otherwise only make the check pass.
  *
  * The search records nothing for this but the messages that its effects receive. The messages in flight are read from the interned values
  * afterwards, and the visited set is scanned only if those include a kind that was never accepted.
  */
+
 import { uniqBy } from '../../core/collections.ts'
+import { createGap, type Gap } from '../../core/gaps.ts'
 import { canonicalKey, type Json } from '../../core/json.ts'
 import { mayReadArgument } from '../../core/parameters.ts'
 import type { Space } from '../engine/space.ts'
@@ -35,14 +37,16 @@ export class UnhandledMessages {
     return this.#earlier && Object.fromEntries(this.#networks.map((network) => [network.name, this.#measureCoverage(network)]))
   }
 
-  /** Returns a warning for each kind of message that is sent but never accepted. Call it only after a complete search. */
-  listWarnings(): string[] {
+  /** Returns a gap for each kind of message that is sent but never accepted. Call it only after a complete search. */
+  listGaps(): Gap[] {
     // A property that was not selected may be the one that reads the messages.
     if (this.#earlier === undefined || this.#space.machine.program.unchecked.length > 0) return []
     return this.#networks.flatMap((network) =>
-      this.#findUnhandledKinds(network).map(
-        ({ description }) =>
-          `No handler of ${network.name} ever accepts a message ${description}, although one is sent. Add an \`on.receive\` for it.`,
+      this.#findUnhandledKinds(network).map(({ names, description }) =>
+        createGap('unhandled-message', {
+          subject: [network.name, ...names].join('.'),
+          cause: `No handler of ${network.name} ever accepts a message ${description}, although one is sent.`,
+        }),
       ),
     )
   }

@@ -1,11 +1,13 @@
 /** Saves a breadth-first search to a `Journal` between two expansions, and restores it, possibly in another process. */
 
 import { isOutOfMemory } from '../../core/budget.ts'
+import { mergeCaveats } from '../../core/caveats.ts'
 import { memoize } from '../../core/collections.ts'
 import { badOption } from '../../core/errors.ts'
 import type { Space } from '../engine/space.ts'
 import type { Checkpoint, Journal, SavedFound } from '../search/checkpoint.ts'
 import type { SearchFinding } from '../search/findings.ts'
+import { measureOperations } from '../search/monitored-operations.ts'
 import type { Search, StateIntArray } from '../search/search.ts'
 import { BlockStateLog } from './state-blocks.ts'
 
@@ -16,7 +18,8 @@ export class Checkpointer {
   /** The time of the last checkpoint. Its initial value makes a new search save at once, so that it can always be resumed. */
   #lastSavedAt: number = Number.NEGATIVE_INFINITY
 
-  #savedWarnings: readonly string[] = []
+  /** The checkpoint from which the search was resumed. */
+  #resumed: Checkpoint | undefined
   #findingCount = 0
 
   constructor(search: Search, journal: Journal, parents: StateIntArray) {
@@ -47,7 +50,7 @@ export class Checkpointer {
       throw badOption('the states in the checkpoint exceed the memory limit; raise the limit, or resume on a machine with more memory')
     }
     this.#lastSavedAt = this.#search.limits.clock.now()
-    this.#savedWarnings = checkpoint.warnings ?? []
+    this.#resumed = checkpoint
     restoreCounts(this.#search, checkpoint)
   }
 
@@ -89,7 +92,8 @@ export class Checkpointer {
       ignoresSymmetry: machine.ignoresSymmetry,
       splitsRecords: machine.splitsRecords,
       registeringSteps: machine.given.registry.steps,
-      warnings: machine.given.tlc === null ? [...new Set([...this.#savedWarnings, ...machine.given.warnings()])] : [],
+      ...mergeCaveats(machine.given.tlc === null ? [this.#resumed ?? {}, machine.given.listCaveats()] : []),
+      operations: measureOperations(machine.given, this.#resumed),
       ...(machine.memo.needsRealObjects && { needsRealObjects: true }),
       findings: this.#encodeFindings(),
     })

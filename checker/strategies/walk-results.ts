@@ -1,4 +1,5 @@
 /** The results of random walks that pass between threads. */
+import type { Caveats } from '../../core/caveats.ts'
 import type { Json } from '../../core/json.ts'
 import type { MissingMember } from '../memo/missing-members.ts'
 import type { SearchFinding } from '../search/findings.ts'
@@ -41,8 +42,8 @@ export interface WalkBatch extends Pick<Exploration, 'generated' | 'depth' | 'te
   readonly effective: readonly number[]
   readonly missing: ReadonlyMap<string, MissingMember>
   readonly modelRuns: number
-  /** The model's warnings so far, some of which arise only in the thread that evaluates a step. */
-  readonly warnings: readonly string[]
+  /** The model's caveats so far, some of which arise only in the thread that evaluates a step. */
+  readonly caveats: Caveats
 }
 
 /** The batches of a parallel run, to be merged by the coordinator. */

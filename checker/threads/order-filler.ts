@@ -5,10 +5,12 @@
  * declines the state, and the search expands it itself. Findings, errors, fairness units and the names of classes therefore arise on the
  * main thread, in the same order as without threads.
  */
+
 import { isUserError } from '../../core/errors.ts'
 import { GrowingArray } from '../../core/growing-array.ts'
 import { ValueChannel } from '../engine/value-channel.ts'
 import type { Program } from '../language/program.ts'
+import { measureOperations } from '../search/monitored-operations.ts'
 import { restoreRegistry } from '../search/restore-registry.ts'
 import type { Search } from '../search/search.ts'
 import { declined, type ExpansionOrder, type ExpansionReceipt, type ThreadSetup } from '../search/thread-protocol.ts'
@@ -50,7 +52,9 @@ class OrderFiller {
     const { space, caches } = this.#search
     const { slots, given } = space.machine
     const records = this.#records
-    const warnings = given.warnings().length
+    // The main thread must repeat a step that adds to these.
+    const describeEvidence = (): string => JSON.stringify([given.listCaveats(), measureOperations(given, undefined)])
+    const evidence = describeEvidence()
     this.#channel.readBatch(terms, 0)
     for (let at = 0; at < states.length; at += slots) {
       for (let slot = 0; slot < slots; slot++) this.#state[slot] = this.#channel.read(slot, states[at + slot] as number)
@@ -60,7 +64,7 @@ class OrderFiller {
     const found = records.take()
     return {
       terms: this.#channel.takeBatch(),
-      records: given.warnings().length === warnings ? found : new Int32Array(states.length / slots).fill(declined),
+      records: describeEvidence() === evidence ? found : new Int32Array(states.length / slots).fill(declined),
       ...(this.#impurity !== undefined && { impurity: this.#impurity }),
     }
   }

@@ -72,7 +72,7 @@ export function* runBatches(
       effective: [...space.effective],
       missing: new Map(machine.memo.tracker.missing),
       modelRuns: machine.memo.runs - runs,
-      warnings: machine.program.warnings(),
+      caveats: machine.program.listCaveats(),
     })
     reportedValues = machine.values.sizes()
     runs = machine.memo.runs

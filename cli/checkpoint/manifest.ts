@@ -68,6 +68,9 @@ const checkpoint = z.object({
     .array(z.object({ state: z.record(z.string(), z.custom<Json>()), action: z.string(), args: z.array(z.custom<Json>()) }))
     .optional(),
   warnings: names.optional(),
+  untested: names.optional(),
+  gaps: z.array(z.object({ name: z.string(), cause: z.string(), remedy: z.string(), isAccepted: z.boolean() })).optional(),
+  operations: z.record(z.string(), z.boolean()).optional(),
   needsRealObjects: z.boolean().optional(),
   findings: z.object({ statesThen: count.nullable(), violations: found, first: found }),
 } satisfies Record<keyof Checkpoint, z.ZodType>)

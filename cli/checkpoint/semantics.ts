@@ -21,8 +21,9 @@ function mayDifferFromVersion3({ checkpoint }: Manifest, { tlc, properties, shap
   const importsPredicate = (part: string): boolean =>
     /\b(converged|durable|available|atomic)\b[^;()]*counterpoint\/properties/.test(readFileSync(part, 'utf8'))
   if (hasMonitor || parts.some(importsPredicate)) return true
-  // A message in `every` or `some` was only a warning.
-  if (checkpoint.warnings?.some((warning) => warning.includes('the callback of `'))) return true
+  // These errors and gaps were only warnings, and the remaining states may not cause them again.
+  if (checkpoint.warnings?.some((warning) => /the callback of `|adds to a WeakMap|omit obsolete messages|is fair to each/.test(warning)))
+    return true
   // A reduced search did not notice a step property that compares two networks.
   return checkpoint.isReduced === true && selected.some((property) => property.kind === 'step' && property.slot === null)
 }

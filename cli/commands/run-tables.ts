@@ -32,7 +32,7 @@ export async function runTables(
 ): Promise<readonly TableResult[]> {
   const snapshot = takeSnapshot((await loadModel(request.model, io.cwd)).parts)
   const interruption = handleInterrupts(io, progress)
-  const { timeMs, constants, ...limits } = pick(request, tableOptionNames)
+  const { timeMs, constants, accept, ...limits } = pick(request, tableOptionNames)
   const now = clock(io)
   const began = now()
   const end = began + (timeMs ?? Number.POSITIVE_INFINITY)
@@ -80,7 +80,7 @@ export async function runTables(
         if (parallel === undefined || now() - began < parallel.afterMs) await runOnMainThread(evaluation, wanted, showProgress)
         else await runInParallel(evaluation, wanted, showProgress, parallel.runner)
       }
-      results.push(evaluation.result((now() - started) / 1000))
+      results.push(evaluation.result((now() - started) / 1000, accept))
     }
     return results
   } finally {

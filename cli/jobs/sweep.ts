@@ -1,10 +1,11 @@
 /** `counterpoint check --sweep`: runs many checks of one model, on local threads or a queue, and prints one summary. */
 
 import type { Verdict } from '../../checker/index.ts'
-import { checkOptionNames, isMissedBugWarning, isSuccess, programForCheck } from '../../checker/internal.ts'
-import { mergeCaveats } from '../../core/caveats.ts'
+import { checkOptionNames, isSuccess, programForCheck } from '../../checker/internal.ts'
+import { acceptGaps, mergeCaveats } from '../../core/caveats.ts'
 import { pick } from '../../core/collections.ts'
 import { isUserError, UserError } from '../../core/errors.ts'
+import { getGapKind } from '../../core/gaps.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { saveTrace } from '../commands/trace-file.ts'
 import { handleInterrupts } from '../interrupt.ts'
@@ -73,9 +74,14 @@ export async function runSweep(requests: readonly CheckRequest[], options: Sweep
   if (found !== null && out !== undefined) saveTrace({ ...found.trace, part: found.part }, out, io, loaded)
   const verdict = worstVerdict(checked)
   const results = checked.flatMap(({ outcome }) => ('result' in outcome ? [outcome.result] : []))
-  const { untested, warnings } = mergeCaveats([{ warnings: options.warnings ?? [] }, ...results])
+  const merged = mergeCaveats([options, ...results])
   // The sweep has not missed a known bug if any of its checks has found a violation.
-  const caveats = { untested, warnings: warnings.filter((warning) => found === null || !isMissedBugWarning(warning)) }
+  const gaps = merged.gaps.filter((gap) => found === null || getGapKind(gap) !== 'known-bug-missed')
+  const accept = requests[0]?.accept
+  // An entry of `accept` has had an effect if any check has its gap.
+  const ofSingleChecks = results.flatMap((result) => acceptGaps({ gaps: result.gaps }, accept, true).warnings)
+  const warnings = merged.warnings.filter((warning) => !ofSingleChecks.includes(warning))
+  const caveats = acceptGaps({ ...merged, gaps, warnings }, accept, verdict !== 'violated')
   const document = { model: loaded.model.name, verdict, ...caveats, checks: checked.map(toJsonEntry) }
   const formatText = (printing: TextOutputOptions): string => sweepText(loaded.model, checked, caveats, printing)
   const unsuccessful = checked.filter(({ outcome }) => !('result' in outcome && isSuccess(outcome.result)))

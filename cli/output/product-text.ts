@@ -1,6 +1,6 @@
 /** Formats the table of a product's guarantees, and that of several products. */
 import type { CellCheck, Verdict } from '../../checker/index.ts'
-import type { Caveats } from '../../core/caveats.ts'
+import type { MergedCaveats } from '../../core/caveats.ts'
 import { groupsOf } from '../../core/groups.ts'
 import { insertLauncher, launcher } from '../../core/launcher.ts'
 import { plural } from '../../core/text/quantities.ts'
@@ -12,7 +12,7 @@ import { formatGrid } from './table-text.ts'
 import { caveatsText } from './warnings.ts'
 
 /** The result of `check PRODUCT`, and its JSON output. */
-export interface ProductReport extends Caveats {
+export interface ProductReport extends MergedCaveats {
   readonly product: string
   readonly title: string
   readonly source: string

@@ -74,7 +74,7 @@ export function createCommandProgress(json: boolean, io: Io, isWalking = false):
 export function progressText(progress: Progress, isWalking = false): string {
   const { distinct, frontier, depth, seconds, memoryBytes, earlier = 0, expected, growing = [], walks, budgetSpent } = progress
   const percent = Math.floor(100 * (budgetSpent ?? 0))
-  if (progress.isProbing) return `holds in ${plural(distinct, 'state')}; searching beyond the bounds, ${percent}% of the budget`
+  if (progress.isProbing) return `provisional: no violation in ${plural(distinct, 'state')}; searching beyond the bounds, ${percent}%`
   const all = expected
     ? ` of ${expected.least > distinct ? formatEstimate(expected.least) : 'perhaps up'} to ${formatEstimate(expected.most)}`
     : ''

@@ -1,8 +1,9 @@
 /** The text report of a check: the verdict, the counterexamples, the summary, and the follow-up commands. */
 
 import type { CheckResult, Model, Program, Trace } from '../../checker/index.ts'
-import { describeNeedlessFaults, isInferred, listProbeFindings, programOptionNames, reportedFindings } from '../../checker/internal.ts'
+import { describeNeedlessFaults, isInferred, reportedFindings } from '../../checker/internal.ts'
 import { pick } from '../../core/collections.ts'
+import type { Gap } from '../../core/gaps.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
 import type { NextCommand } from '../../reports/html/document.ts'
@@ -12,10 +13,10 @@ import { showTrace } from '../../traces/drawing/show.ts'
 import type { TextOutputOptions } from '../io.ts'
 import { commandText } from './command-text.ts'
 import { commandLines, commandsAfterCheck } from './next-commands.ts'
-import { type CheckRequest, driverOptions, reproduceCommand } from './reproduce.ts'
+import { type CheckRequest, changeRequest, driverOptions, reproduceCommand } from './reproduce.ts'
 import { isShortPass, summaryText, verdictText } from './summary.ts'
 import { suggestAfterLimit } from './unfinished.ts'
-import { warningsText } from './warnings.ts'
+import { caveatsText } from './warnings.ts'
 
 export interface ReportContext {
   readonly request: CheckRequest
@@ -31,19 +32,17 @@ export interface ReportContext {
 export function reportText(result: CheckResult, instance: Program, context: ReportContext): string {
   const { request, written, minimal, verbose, printing, anomalies } = context
   const found = reportedFindings(result)
-  const { findings, obstacles } = listUrgentWarnings(result, request)
-  const warnings = result.warnings.filter((warning) => ![...findings, ...obstacles].some((other) => other.warning === warning))
   const isShort = isShortPass(result, instance, verbose)
   // A pass above a list of allowed anomalies has to say what it asked.
   const claim = anomalies && ('isolated' in result.properties ? 'it keeps its own isolation level' : 'no isolation level was asked for')
   const verdict = verdictText(result, printing, { claim, ...(isShort && { boundary: 'scope' }) })
-  const parts = [`${formatUrgentWarnings(findings, printing)}${verdict}${formatUrgentWarnings(obstacles, printing)}`]
+  const parts = [`${verdict}${formatGaps(result, request, printing)}`]
   for (const [i, { trace, part }] of found.entries()) {
     const number = found.length > 1 ? `counterexample ${i + 1} of ${found.length}\n\n` : ''
     const note = `${minimalNote(minimal)}${describeOrigin(result, trace)}${i === 0 ? formatNeedlessFaults(result, printing) : ''}`
     parts.push(`${number}${drawTrace(instance.model, { ...trace, part }, context)}${note}`)
   }
-  parts.push(summaryText({ ...result, warnings }, instance, printing, { maxViolations: request.maxViolations, verbose }))
+  parts.push(summaryText({ ...result, gaps: [] }, instance, printing, { maxViolations: request.maxViolations, verbose }))
   if (anomalies !== undefined) parts.push(anomalies)
   if (request.out !== undefined && found.length === 0)
     parts.push(`no ${result.witness === null ? 'counterexample' : 'witness'}, so nothing was written to ${request.out}\n`)
@@ -65,39 +64,11 @@ function drawTrace(model: Model, trace: TraceDocument, { verbose, printing }: Re
   return showTrace(model, trace, { ...printing, verbose, title: verbose || model.spec.display === undefined })
 }
 
-/** A warning that puts a pass in doubt, and the command that settles it, if there is one. */
-interface UrgentWarning {
-  readonly warning: string
-  readonly command: string | null
-}
-
-/** Returns the violations beyond the bounds, and the constants that keep the check from testing what it asks about. */
-function listUrgentWarnings(result: CheckResult, request: CheckRequest): Record<'findings' | 'obstacles', UrgentWarning[]> {
-  const { obstacles = [] } = result
-  // The limits of the check could stop a search before it repeats a finding.
-  const unlimited = pick(request, ['model', 'checkPurity', ...programOptionNames])
-  const constants = Object.assign({}, request.constants, ...obstacles.map((obstacle) => obstacle.constants))
-  return {
-    findings: listProbeFindings(result).map(({ warning, options: { strategy, ...changes } = {} }) => ({
-      warning,
-      // The default strategy repeats what a breadth-first search has found.
-      command: reproduceCommand({ ...unlimited, ...changes, ...(strategy === 'swarm' && { strategy }) }),
-    })),
-    obstacles: obstacles.map(({ warning, constants: own }) => ({
-      warning,
-      command: Object.keys(own).length > 0 ? reproduceCommand({ ...unlimited, constants }) : null,
-    })),
-  }
-}
-
-/** Formats warnings with their commands. Consecutive warnings share a command if they can. */
-function formatUrgentWarnings(urgent: readonly UrgentWarning[], printing: TextOutputOptions): string {
-  return urgent
-    .map(
-      ({ warning, command }, i) =>
-        `${warningsText([warning], printing)}${command === null || command === urgent[i + 1]?.command ? '' : `  ${command}\n`}`,
-    )
-    .join('')
+/** Formats the gaps, each with the command that tests its matter, if there is one. */
+function formatGaps({ gaps }: CheckResult, request: CheckRequest, printing: TextOutputOptions): string {
+  const formatCommand = ({ options, isAccepted }: Gap): string =>
+    options === undefined || isAccepted ? '' : `  ${reproduceCommand(changeRequest(request, options))}\n`
+  return gaps.map((gap) => caveatsText({ gaps: [gap] }, printing) + formatCommand(gap)).join('')
 }
 
 /** Returns a command for each preset of a model that holds with its default constants. */

@@ -1,6 +1,7 @@
 /** Builds the command that reproduces a check. */
 import type { CheckOptions } from '../../checker/index.ts'
-import { isWalkStrategy, walkDefaults } from '../../checker/internal.ts'
+import { isWalkStrategy, programOptionNames, walkDefaults } from '../../checker/internal.ts'
+import { pick } from '../../core/collections.ts'
 import { type SearchFlags, searchOptions } from '../check-options.ts'
 import { formatOptions } from '../options.ts'
 import { type CommandOption, commandText } from './command-text.ts'
@@ -33,6 +34,17 @@ export function reproduceCommand(request: CheckRequest, more: readonly CommandOp
     purityCheck: request.checkPurity,
   }
   return commandText('check', [request.model], [...driverOptions(request), ...formatOptions(searchOptions, flags), ...more])
+}
+
+/** Returns the request that repeats a search with some other options. It has no limits, which could stop it before its finding. */
+export function changeRequest(request: CheckRequest, { strategy, constants, ...changes }: CheckOptions): CheckRequest {
+  return {
+    ...pick(request, ['model', 'checkPurity', 'out', ...programOptionNames]),
+    ...changes,
+    constants: { ...request.constants, ...constants },
+    // The default strategy repeats what a breadth-first search has found.
+    ...(strategy === 'swarm' && { strategy }),
+  }
 }
 
 /** Returns the `--set`, `--bug` and `--property` options of a check. */

@@ -8,6 +8,9 @@ import { exitStatus, type Io, type TextOutputOptions, textOptionsFor, writeData 
 /** The flag of every command that can warn, and its help. */
 export const failOnWarningOption = ['--fail-on-warning', 'exit with status 1 instead of 0 if there is a warning'] as const
 
+/** The flag of every command that can have gaps, and its help. */
+export const acceptOption = ['--accept <gap>', 'pass despite the gap with this name, which the report prints (repeatable)'] as const
+
 export interface ResultFlags {
   readonly json?: boolean
   readonly failOnWarning?: boolean

@@ -6,6 +6,7 @@ import {
   declaresDone,
   defaultViolationMessage,
   describeBuiltInChecks,
+  describeDefaultBounds,
   describeProbeCoverage,
   doesNotHold,
   formatConstants,
@@ -13,7 +14,6 @@ import {
   isPlaceholder,
   isSearchSlot,
   isWalkStrategy,
-  listProbeFindings,
   livenessKinds,
   reportedFindings,
   statesSeen,
@@ -34,9 +34,6 @@ export const verdictMarks: Readonly<Record<Verdict, { readonly mark: string; rea
   violated: { mark: '✗', style: 'red' },
   inconclusive: { mark: '?', style: 'yellow' },
 }
-
-/** The mark of a pass that is violated beyond the bounds. */
-const doubtfulMark: (typeof verdictMarks)[Verdict] = { mark: '!', style: 'yellow' }
 
 export const strategyNames: Readonly<Record<CheckResult['strategy'], string>> = {
   bfs: 'breadth-first search',
@@ -157,8 +154,7 @@ export interface PassWording {
 export function verdictReason(result: CheckResult, { claim, boundary = 'boundary' }: PassWording = {}): string {
   const names = Object.entries(result.properties).flatMap(([name, { verdict }]) => (verdict === 'violated' ? [name] : []))
   const isComplete = result.unchecked.length === 0 && Object.values(result.properties).every(({ verdict }) => verdict === 'holds')
-  const every = claim ?? describeBuiltInChecks(result) ?? (isComplete ? 'every property holds' : 'every checked property holds')
-  const held = listProbeFindings(result).length > 0 ? 'only within the bounds of this check' : every
+  const held = claim ?? describeBuiltInChecks(result) ?? (isComplete ? 'every property holds' : 'every checked property holds')
   const seen = statesSeen(result)
   const orbits =
     result.symmetry === null ? '' : result.symmetry.isLowerBound ? ', up to symmetry' : `, as ${plural(result.symmetry.orbits, 'orbit')}`
@@ -176,7 +172,10 @@ export function verdictReason(result: CheckResult, { claim, boundary = 'boundary
       const within = `${held}; all ${plural(seen, 'state')} within the ${boundary}${apart} explored${orbits}`
       return ignores ? `${within}; executions that leave it are ignored` : within
     })
-    .with({ verdict: 'violated' }, () => names.join(', '))
+    .with(
+      { verdict: 'violated' },
+      ({ beyondBounds }) => `${names.join(', ')}${beyondBounds ? `, with ${formatConstants(beyondBounds.constants)}` : ''}`,
+    )
     .with({ verdict: 'inconclusive', reason: P.string }, ({ reason }) => `${reason}; ${plural(seen, 'state')} explored${orbits}`)
     .otherwise(
       ({ limit }) =>
@@ -187,7 +186,7 @@ export function verdictReason(result: CheckResult, { claim, boundary = 'boundary
 
 /** Formats the overall verdict with its reason and scope, and with the design unless a counterexample shows it. */
 export function verdictText(result: CheckResult, { width, colour }: TextOutputOptions, wording?: PassWording): string {
-  const { mark, style } = listProbeFindings(result).length > 0 ? doubtfulMark : verdictMarks[result.verdict]
+  const { mark, style } = verdictMarks[result.verdict]
   const verdict = wrap([span(`${mark} ${result.verdict}`, ['bold', style]), span(`: ${verdictReason(result, wording)}`)], {
     width,
     indent: 2,
@@ -195,7 +194,8 @@ export function verdictText(result: CheckResult, { width, colour }: TextOutputOp
   const scope = result.scope === undefined ? [] : wrap([span(`  scope: ${visible(result.scope)}`)], { width, indent: 9 })
   const isAssumed = result.design !== undefined && result.verdict !== 'violated'
   const design = isAssumed ? wrap([span(`  design: ${visible(result.design)}`)], { width, indent: 10 }) : []
-  return renderLines([...verdict, ...scope, ...design], colour)
+  const within = describeDefaultBounds(result).flatMap((line) => wrap([span(`  ${visible(line)}`)], { width, indent: 2 }))
+  return renderLines([...verdict, ...scope, ...design, ...within], colour)
 }
 
 const limitReasons: Readonly<Record<Limit, (result: CheckResult) => string>> = {
@@ -213,7 +213,6 @@ const limitReasons: Readonly<Record<Limit, (result: CheckResult) => string>> = {
  */
 function propertyRows(result: CheckResult, width: number, isFolded: boolean): StyledText[] {
   const { properties } = result
-  const findings = listProbeFindings(result)
   const shown = Object.entries(properties).filter(([name, property]) => !isPlaceholder(name, property))
   const undecided = shown.filter(([, { verdict }]) => isFolded && verdict === 'inconclusive').length
   const listed = shown.filter(
@@ -222,17 +221,16 @@ function propertyRows(result: CheckResult, width: number, isFolded: boolean): St
   const drawn = new Set(reportedFindings(result).flatMap(({ trace }) => (trace.kind === 'sometimes' ? [] : [trace.property])))
   const column = Math.min(Math.max(0, ...listed.map(([name]) => textWidth(name))), 28)
   const rows = listed.flatMap(([name, property]) => {
-    const beyond = findings.find((finding) => finding.property === name)
-    const { mark, style } = beyond ? doubtfulMark : verdictMarks[property.verdict]
+    const { mark, style } = verdictMarks[property.verdict]
     // A property without a description has its failure message as one.
     const description = property.verdict !== 'violated' && property.sentence === `${name}${doesNotHold}` ? '' : property.sentence
     // A counterexample has already stated the property and its violation.
     const sentence = drawn.has(name)
       ? describeLength(property)
-      : [description, beyond ? `(but violated ${beyond.where})` : propertyDetail(name, property)].filter((part) => part !== '').join(' ')
+      : [description, propertyDetail(name, property)].filter((part) => part !== '').join(' ')
     const row: StyledText = [
       span(`${mark} ${name.padEnd(column)}  `, style),
-      span((beyond ? 'holds here' : property.verdict).padEnd(12), ['bold', style]),
+      span(property.verdict.padEnd(12), ['bold', style]),
       span(`  ${visible(sentence)}`),
     ]
     const hanging = column + 18
@@ -248,15 +246,13 @@ function listUnchecked({ unchecked }: CheckResult, width: number): StyledText[] 
 
 /** Formats the properties of a short pass. Witnesses, liveness and deadlock only get their names, unless they were asked for or have a caveat. */
 function listPassedProperties(result: CheckResult, width: number): StyledText[] {
-  const findings = listProbeFindings(result)
   const entries = Object.entries(result.properties).map(([name, property]) => {
-    const beyond = findings.find((finding) => finding.property === name)
-    const caveat = beyond ? `(but violated ${beyond.where})` : property.kind === 'sometimes' ? '' : propertyDetail(name, property)
+    const caveat = property.kind === 'sometimes' ? '' : propertyDetail(name, property)
     const isMinor = property.kind === 'sometimes' || property.kind === 'deadlock' || isLiveness(property.kind)
     return {
       name,
       ...property,
-      ...(beyond ? doubtfulMark : verdictMarks.holds),
+      ...verdictMarks.holds,
       caveat,
       isFolded: isMinor && caveat === '' && result.unchecked.length === 0,
     }

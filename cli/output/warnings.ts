@@ -7,10 +7,10 @@ export function warningsText(warnings: readonly string[], printing: TextOutputOp
   return caveatsText({ warnings }, printing)
 }
 
-/** Like `warningsText`, but starts with a `not tested: ...` paragraph for each entry of `untested`. */
+/** Like `warningsText`, but starts with a paragraph for each gap and each entry of `untested`. */
 export function caveatsText(caveats: Caveats, { width, colour }: TextOutputOptions): string {
-  const lines = labelCaveats(caveats).flatMap(({ label, text }) =>
-    wrap([span(`${label}:`, label === 'warning' ? ['bold', 'yellow'] : 'bold'), span(` ${text}`)], { width, indent: 2 }),
+  const lines = labelCaveats(caveats, 'command').flatMap(({ label, text }) =>
+    wrap([span(`${label}:`, label === 'warning' || label === 'gap' ? ['bold', 'yellow'] : 'bold'), span(` ${text}`)], { width, indent: 2 }),
   )
   return lines.length === 0 ? '' : renderLines(lines, colour)
 }

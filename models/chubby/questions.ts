@@ -76,7 +76,7 @@ export const questions: ModelQuestions<Settings> = {
       question.choose({ isHeld: true }, 'the search is shorter if the first holder already has the lock')
     const canLeaseExpire = !c.instantDelivery || c.failovers + c.deaths + c.driftEvery > 0
     if (c.resource === 'trusts' && !canLeaseExpire && (properties.length === 0 || properties.includes('ordered')))
-      question.warn(
+      question.reportGap(
         { instantDelivery: false },
         'This check proves little with instantDelivery=true, because no lease expires without a fault.',
       )

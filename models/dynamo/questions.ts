@@ -188,7 +188,7 @@ function deriveDurability(question: DynamoQuestion, isFaultGiven: boolean): void
 function warnOfTotalOutage(question: DynamoQuestion): void {
   const { nodes, N, quorum, crashes } = question.constants
   if (crashes < (quorum === 'sloppy' ? nodes : N)) return
-  question.warn(
+  question.reportGap(
     { nodes: Math.max(nodes, crashes + 1), ...(quorum === 'strict' && { N: crashes + 1 }) },
     'This check proves little with as many crashes as replicas, because it ignores requests that find every replica down.',
   )
@@ -198,7 +198,7 @@ function warnOfTotalOutage(question: DynamoQuestion): void {
 function warnOfFewStandIns(question: DynamoQuestion): void {
   const { nodes, R, W, quorum, partitions } = question.constants
   if (quorum !== 'sloppy' || (nodes >= R + W && partitions > 0)) return
-  question.warn(
+  question.reportGap(
     { nodes: Math.min(Math.max(nodes, R + W), nodesMax), partitions: 1 },
     'Sloppy quorums overlap here only because there are few nodes and faults. With R + W nodes, a partition can separate them.',
   )
@@ -208,7 +208,7 @@ function warnOfFewStandIns(question: DynamoQuestion): void {
 function warnOfInstantWrites(question: DynamoQuestion): void {
   const { nodes, N, W, versions, writers, keys } = question.constants
   if (versions !== 'lww' || W > 1 || writers <= keys) return
-  question.warn(
+  question.reportGap(
     { nodes: Math.max(nodes, 2), N: Math.max(N, 2), W: 2 },
     'This check proves little with W=1, because each write then completes in one step, and may replace a write that its client has not read.',
   )

@@ -222,7 +222,7 @@ function deriveWorkload(question: Question<Settings>): void {
   }
   // PostgreSQL's manual denies phantoms under snapshots, and Table 4 of the paper has them as "sometimes possible". Both are right.
   if (question.properties.includes('P3') && !question.isSet('workload') && c.control.startsWith('snapshot-'))
-    question.warn({ workload: 'phantom-constraint' }, 'Snapshots prevent phantom reads, but P3 also covers write skew on a predicate.')
+    question.reportGap({ workload: 'phantom-constraint' }, 'Snapshots prevent phantom reads, but P3 also covers write skew on a predicate.')
 }
 
 function hasStatement(programs: Programs, kind: Statement['is']): boolean {

@@ -34,6 +34,20 @@ export function findByProcess<T extends ProcessEntry>(open: readonly T[], proces
   return open.find((other) => other.process === process)
 }
 
+/** An operation that an event has invoked or completed. */
+export interface MonitoredOperation {
+  readonly name: string
+  readonly hasReturned: boolean
+}
+
+/** Returns the operation of an event, for the option of `monitor`. One that ends in `info` has not returned. */
+export function findOperation(value: object, event: string, process: Process, f?: string): MonitoredOperation | undefined {
+  const { open = [] } = value as { readonly open?: readonly (ProcessEntry & { readonly f: string })[] }
+  const name = event === 'invoke' ? f : findByProcess(open, process)?.f
+  // A monitor that has seen a violation tracks no operations.
+  return name === undefined || !('open' in value) ? undefined : { name, hasReturned: event === 'ok' || event === 'fail' }
+}
+
 /**
  * Reports that the model's clients produced a malformed history.
  * @throws HistoryError `history-events`

@@ -1,14 +1,15 @@
 import type { CheckResult, Program } from '../../checker/index.ts'
 import {
   describeBuiltInChecks,
+  describeDefaultBounds,
   describeNeedlessFaults,
-  listProbeFindings,
   nothingChecked,
   reportedFindings,
   statesSeen,
   storesStates,
   viewQualifier,
 } from '../../checker/internal.ts'
+import { formatCaveats } from '../../core/caveats.ts'
 import { formatCount, formatSteps, plural } from '../../core/text/quantities.ts'
 import { isolateDirection } from '../../core/text/text.ts'
 import { replay } from '../../traces/document/replay.ts'
@@ -28,7 +29,8 @@ import { modelFacts, traceReport } from './trace-report.ts'
  */
 export function checkReport(result: CheckResult, instance: Program, command: string, next?: readonly NextCommand[]): ReportDocument {
   const { header, views } = buildReport(result, instance, command, next)
-  return { header: { ...header, warnings: result.warnings }, views }
+  const gaps = formatCaveats({ gaps: result.gaps }, 'command')
+  return { header: { ...header, warnings: [...describeDefaultBounds(result), ...gaps, ...result.warnings] }, views }
 }
 
 function buildReport(result: CheckResult, instance: Program, command: string, next?: readonly NextCommand[]): ReportDocument {
@@ -81,11 +83,6 @@ function outcomeOf(result: CheckResult): {
   if (verdict === 'holds') {
     const apart = viewQualifier(result)
     const where = `${outside === 0 ? '' : ' within the boundary'}${apart}`
-    const beyond = listProbeFindings(result).map(({ warning }) => isolateDirection(warning))
-    if (beyond.length > 0) {
-      const rule = `${name} holds only within the bounds of this check, in ${plural(states, 'state')}`
-      return { tone: 'unsure', headline: beyond.join(' '), rule, sentence: `${beyond.join(' ')} ${rule}` }
-    }
     const builtIn = describeBuiltInChecks(result)
     if (builtIn !== null) {
       const rule = `${plural(states, 'state')}${where} explored`

@@ -1,5 +1,7 @@
 /** Renders a model's table of verdicts as a page. Each cell that has a trace links to its report. */
+
 import type { CellCheck, Model, TableCell, TableResult } from '../../checker/index.ts'
+import { formatCaveats } from '../../core/caveats.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { replay } from '../../traces/document/replay.ts'
 import type { Fact, NextCommand, ReportDocument, TableDocument, Tone } from './document.ts'
@@ -34,7 +36,7 @@ function tableDocument(result: TableResult, model: Model, { commandOf, words, ne
     rows: rows.map(({ name }) => name),
     columns: columns.map(({ name, sentence }) => ({ name, sentence })),
     words,
-    warnings: [...(result.untested ?? []), ...result.warnings],
+    warnings: [...formatCaveats({ gaps: result.gaps }, 'command'), ...(result.untested ?? []), ...result.warnings],
     cells: cells.map((cell) => ({
       row: cell.row,
       column: cell.column,

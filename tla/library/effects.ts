@@ -19,7 +19,7 @@ export function accessingFiles<Args extends Operand[]>(run: (order: ValueOrder, 
 }
 
 /**
- * Creates an operator that takes a random sample. If the sample is fixed, it warns when `omits` finds that something is left out.
+ * Creates an operator that takes a random sample. If the sample is fixed, the result says so when `omits` finds that something is left out.
  * @param run receives the identity of a draw in a random walk, or `null` for the fixed sample
  */
 export function sampling<Args extends Operand[]>(
@@ -27,7 +27,7 @@ export function sampling<Args extends Operand[]>(
   run: (draw: string | null, ...args: Args) => Operand,
   omits: (...args: Args) => boolean,
 ): Native {
-  const warning = `${name} took one fixed sample, and the result covers only that sample; use the whole set to check every case`
+  const scope = `${name} took one fixed sample, and the result covers only that sample; use the whole set to check every case`
   return defineImpure({
     arities: valueArities(run.length - 1),
     effect: () => 'none',
@@ -36,7 +36,7 @@ export function sampling<Args extends Operand[]>(
       const args = thunks.map((thunk) => thunk()) as Args
       const draw = runtime.nextDraw(place)
       const sample = run(draw, ...args)
-      if (draw === null && omits(...args)) runtime.host.warn(place, warning)
+      if (draw === null && omits(...args)) runtime.host.diagnostics.limitScope(place, scope)
       return sample
     },
   })

@@ -1,5 +1,7 @@
 /** Gives the modules of a specification the translations of their algorithms, or checks the translations that they have. */
+import { CaveatLog, type Caveats } from '../../core/caveats.ts'
 import { isUserError } from '../../core/errors.ts'
+import { createGap } from '../../core/gaps.ts'
 import { launcher } from '../../core/launcher.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import type { ReadModule } from '../resolve/modules.ts'
@@ -23,7 +25,7 @@ export class AlgorithmLoader {
   readonly actionPlaces: Map<string, SourcePlace> = new Map()
   /** Maps each file whose algorithm was translated in memory to a function that returns its text with that translation. */
   readonly translatedTexts: Map<string, () => string> = new Map()
-  readonly #warnings: Set<string> = new Set()
+  readonly #caveats: CaveatLog = new CaveatLog()
   readonly #read: ReadModule
   readonly #retranslate: boolean
   #hasAlgorithm = false
@@ -38,14 +40,16 @@ export class AlgorithmLoader {
 
   /**
    * Returns a module of the file at `path` as it is to be checked: with the translation of the algorithm if it lacks one, and otherwise
-   * unchanged. Records a warning if the algorithm is not what is checked.
+   * unchanged. Records a caveat if the algorithm is not what is checked.
    *
    * @throws UserError if the translation is needed and the algorithm is invalid
    */
   includeTranslation(source: AlgorithmSource, path: string, module: Module): Module {
     this.#hasAlgorithm = true
     const leaveOut = (reason: string): Module => {
-      this.#warnings.add(`${placeText(placeAt(source, source.algorithm.from))}: the PlusCal algorithm is not checked, because ${reason}.`)
+      this.#caveats.addUntested(
+        `${placeText(placeAt(source, source.algorithm.from))}: the PlusCal algorithm is not checked, because ${reason}.`,
+      )
       return module
     }
     if (source.owner === null) return leaveOut(outsideModule)
@@ -92,16 +96,18 @@ export class AlgorithmLoader {
     return { ...configuration, constants: [...constants, ...added.constants], text: `${text}\n${added.text}` }
   }
 
-  listWarnings({ properties }: TlcConfiguration): string[] {
-    const warnings = [...this.#warnings]
-    if (this.#retranslate && !this.#hasAlgorithm) warnings.push('--retranslate has no effect, because no module has a PlusCal algorithm.')
+  listCaveats({ properties }: TlcConfiguration): Caveats {
+    if (this.#retranslate && !this.#hasAlgorithm)
+      this.#caveats.addWarning('--retranslate has no effect, because no module has a PlusCal algorithm.')
     if (this.#expectsTermination && !properties.includes('Termination'))
-      warnings.push('Termination was not checked despite the PlusCal option; add PROPERTY Termination to the configuration.')
-    return warnings
+      this.#caveats.addUntested('Termination was not checked despite the PlusCal option; add PROPERTY Termination to the configuration.')
+    return this.#caveats.list()
   }
 
-  /** Warns unless the file's translation means the same as a fresh one. */
+  /** Records a gap unless the file's translation means the same as a fresh one. */
   #compareTranslation(source: AlgorithmSource, path: string, old: readonly Unit[]): void {
+    const report = (cause: string, remedy: string): void =>
+      this.#caveats.addGap(createGap('stale-translation', { subject: source.owner ?? '', cause, remedy }))
     try {
       const algorithm = parseAlgorithm(source)
       // The official translator's command line may have asked for labels.
@@ -116,10 +122,16 @@ export class AlgorithmLoader {
         }
         candidates.push(differences)
       }
-      this.#warnings.add(describeDifferences(candidates.sort((a, b) => a.length - b.length)[0] as Named[], path))
+      report(
+        describeDifferences(candidates.sort((a, b) => a.length - b.length)[0] as Named[]),
+        `Check the algorithm with --retranslate, or update the file with \`${launcher()} translate ${shellQuote(path)}\`.`,
+      )
     } catch (error) {
       if (!isUserError(error)) throw error
-      this.#warnings.add(`${error.message}. The PlusCal algorithm cannot be translated, so only its existing translation is checked.`)
+      report(
+        `${error.message}. The PlusCal algorithm cannot be translated, so only its existing translation is checked.`,
+        'Correct the algorithm.',
+      )
     }
   }
 
@@ -143,13 +155,12 @@ export class AlgorithmLoader {
   }
 }
 
-function describeDifferences(differences: readonly Named[], path: string): string {
+function describeDifferences(differences: readonly Named[]): string {
   const names = differences.map(({ name }) => name)
   const list = names.length > 5 ? `${names.slice(0, 4).join(', ')} and ${names.length - 4} more` : names.join(', ')
   const hint = list === 'Spec' ? ' If its fairness came from a translator option, add a comment such as "PlusCal options (-wf)".' : ''
   const problem = `the PlusCal algorithm differs from its translation in ${list}, and only the translation is checked.${hint}`
-  const remedy = `Check the algorithm with --retranslate, or update the file with: ${launcher()} translate ${shellQuote(path)}`
-  return `${placeText((differences[0] as Named).place)}: ${problem} ${remedy}`
+  return `${placeText((differences[0] as Named).place)}: ${problem}`
 }
 
 function hasVariables(units: readonly Unit[]): boolean {

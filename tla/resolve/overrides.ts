@@ -4,8 +4,9 @@
  * As in TLC, `Op <- Other` affects references to `Op` itself, also those inside of an instance, but `Instance!Op` still means the original
  * definition. `Instance!Op <- Other` affects only references of that form. `Op <- [Module] Other` replaces the definition, and so affects both.
  */
+
 import { isDeepStrictEqual } from 'node:util'
-import { nearest, suggest } from '../../core/names.ts'
+import { nearest, suggest, typoLengthMin } from '../../core/names.ts'
 import { builtinModules } from '../library/modules.ts'
 import { failure } from '../semantics/code.ts'
 import type { ConfiguredConstant, ConfiguredValue } from '../syntax/configuration.ts'
@@ -76,10 +77,10 @@ function findInRoot(resolver: ModuleResolver, root: ResolvedModule, { name, plac
   const names = definedNames(root)
   if (value.kind === 'operator') throw failure(place, `the configuration replaces ${name}, which is not defined${suggest(name, names)}`)
   const near = nearest(name, names)
-  diagnostics.warn(
-    place,
-    `${name} is not declared in the specification, so its value has no effect; ${near === null ? 'remove it' : `is it a misspelling of ${near}`}`,
-  )
+  // A misspelt constant is reported as one without a value, but a definition would silently keep its own.
+  if (near !== null && name.length >= typoLengthMin && root.names.get(near)?.kind === 'definition')
+    throw failure(place, `${name} is not declared in the specification; did you mean "${near}"? If not, remove it`)
+  diagnostics.warn(place, `${name} is not declared in the specification, so its value has no effect; remove it`)
   return null
 }
 

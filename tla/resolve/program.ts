@@ -91,10 +91,11 @@ function checkFormulaLevels(
   for (const name of properties) {
     const { place, level } = describe(name)
     if (level === TlaLevel.action) throw failure(place, `PROPERTY ${name} is an action; to check it in every step, write [][${name}]_vars`)
-    if (level === TlaLevel.state)
-      diagnostics.warn(
+    // An initial predicate, as of a refined specification, is meant for the initial states.
+    if (level === TlaLevel.state && !/init/i.test(name))
+      throw failure(
         place,
-        `PROPERTY ${name} is a state predicate, so it is checked in the initial states only; use INVARIANT to check it in all states`,
+        `PROPERTY ${name} is a state predicate, which only the initial states must satisfy; use INVARIANT to check it in all states, or else put Init into its name`,
       )
   }
 }

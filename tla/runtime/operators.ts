@@ -153,7 +153,7 @@ function get({ runtime, mode }: CallSite, key: Operand): Operand {
 
 function set({ runtime, place }: CallSite, key: Operand, value: Thunk): true {
   if (isJavaProperty(key)) {
-    runtime.host.warn(place, `TLCSet(${textOf(key)}, ...) has no effect, because it sets a Java property of TLC`)
+    runtime.host.diagnostics.warn(place, `TLCSet(${textOf(key)}, ...) has no effect, because it sets a Java property of TLC`)
     return true
   }
   if (!isRegister(key) && key !== 'exit')
@@ -277,7 +277,7 @@ export const tlcExtRuntimeOperators: Readonly<Record<string, Native>> = {
         return false
       } catch (error) {
         if (!isUserError(error) && !(error instanceof TlaEvaluationError)) throw error
-        runtime.host.warn(place, "AssertError accepts any error, because the messages differ from TLC's")
+        runtime.host.diagnostics.limitScope(place, "AssertError accepts any error, because the messages differ from TLC's")
         return true
       }
     },

@@ -1,5 +1,7 @@
 /** The state behind TLC's impure operators: registers, the position of the search, and printed output. */
+
 import { levelSlot, seedSlot } from '../../checker/internal.ts'
+import type { Diagnostics } from '../diagnostics.ts'
 import type { TlaMachine } from '../semantics/machine.ts'
 import type { Mode } from '../semantics/scope.ts'
 import { type Cells, StoredState } from '../semantics/store.ts'
@@ -68,7 +70,7 @@ interface RuntimeHost {
   readonly drawPlaces: ReadonlySet<string>
   /** Evaluates a definition of the root module in the current state. */
   readonly evaluate: (name: string, mode: Mode) => Operand
-  readonly warn: (place: SourcePlace, message: string) => void
+  readonly diagnostics: Diagnostics
   /** Formats a value with its elements in TLC's order. */
   readonly textOf: (value: Operand) => string
   /** Returns a state as a record of its variables. */

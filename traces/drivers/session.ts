@@ -304,8 +304,5 @@ function describeWalks({ swarm }: FamilySimulation): string[] {
 
 /** Removes hints that are meant for the author of a model. A cluster's model reads optional fields, and its budgets bound it. */
 function withoutModelAdvice(result: CheckResult): CheckResult {
-  const warnings = result.warnings.filter(
-    (warning) => !warning.startsWith('No handler of ') && !result.misspelt.some((field) => warning.includes(field)),
-  )
-  return { ...result, warnings, misspelt: [], growing: [] }
+  return { ...result, misspelt: [], growing: [] }
 }

@@ -13,7 +13,7 @@ function createRow(name: string, verdict: AnomalyResult['verdict'], changes: Par
 
 function show(verdict: SystemResult['verdict'], rows: readonly AnomalyResult[], { width = 80, colours = false } = {}): string[] {
   return showSystem(
-    { name: 'locker', guarantees: ['a', 'b'], verdict, anomalies: rows, warnings: [], untested: [], summary: '' },
+    { name: 'locker', guarantees: ['a', 'b'], verdict, anomalies: rows, gaps: [], warnings: [], untested: [], summary: '' },
     { width, colours },
   )
     .trimEnd()

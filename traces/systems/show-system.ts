@@ -45,6 +45,7 @@ export function showSystem(result: Omit<SystemResult, 'text'>, { width, colours 
   const { verdict, warnings } = result
   const caveats = labelCaveats(
     verdict === 'holds' ? { untested, warnings } : { warnings: warnings.filter((text) => text === abandonedReplayWarning) },
+    'code',
   )
   const lines = [
     [span(visible(name), 'bold'), span(` · claims ${guarantees.join(', ')}`)],

@@ -2,9 +2,13 @@
  * Detects mistakes that leave no sign in the result of a model function: reading the clock or random numbers, returning a failure
  * message to `every` or `some`, which treat it as true, and keeping facts about objects in a weak collection outside the state.
  */
+
 import crypto from 'node:crypto'
 import { performance } from 'node:perf_hooks'
+import { CaveatLog, type Caveats } from '../../../core/caveats.ts'
+import { uniqBy } from '../../../core/collections.ts'
 import { badModel } from '../../../core/errors.ts'
+import { createGap, formatGapName, type Gap, getGapKind } from '../../../core/gaps.ts'
 import { isInPlainEffect } from '../choices.ts'
 import { calls, errorWithCallers, rethrow } from './call.ts'
 import { directModelLocation, modelCallSite } from './source-location.ts'
@@ -21,7 +25,7 @@ interface ReturnedString {
 /** The findings of one check. */
 export class DiagnosticLog {
   readonly checksPurity: boolean
-  readonly warnings: Set<string> = new Set()
+  readonly caveats: CaveatLog = new CaveatLog()
   /** Whether a callback has returned an element that is `true`. Until then, lists hold data, and not the results of checks. */
   hasPassedOnTrue = false
   /** The strings that callbacks have returned, and that are failure messages unless a state holds them; see `reviewReturnedStrings`. */
@@ -52,24 +56,35 @@ export function logMistakes<T>(to: DiagnosticLog | null, compute: () => T): T {
   }
 }
 
-/** Returns the warnings of the running check. */
-export function listMistakes(): readonly string[] {
-  return [...(log?.warnings ?? [])]
+/** Returns the caveats of the running check. */
+export function listMistakes(): Caveats {
+  return log?.caveats.list() ?? {}
 }
 
 /**
- * Judges the strings that reached `every` or `some`, as in `.map(check).every(Boolean)`, and returns further warnings.
+ * Judges the strings that reached `every` or `some`, as in `.map(check).every(Boolean)`. Returns the gaps of a check, with one for each
+ * place that has returned a string that is not data.
+ * @param gaps includes those about the strings of other threads, and of the search before a checkpoint
  * @param stored the primitives of all states, which are data
  * @param isComplete whether the search has stored every state
  * @throws UserError `bad-model` if one is a failure message
  */
-export function reviewReturnedStrings(stored: readonly unknown[], isComplete: boolean): readonly string[] {
-  const warnings = [...(log?.strings ?? [])].flatMap(([text, { site, looksLikeMessage }]) => {
+export function reviewReturnedStrings(gaps: readonly Gap[], stored: readonly unknown[], isComplete: boolean): readonly Gap[] {
+  const isOfString = (gap: Gap): boolean => getGapKind(gap) === 'string-as-condition'
+  const own = [...(log?.strings ?? [])].flatMap(([text, { site, looksLikeMessage }]) => {
     if (site === null || stored.includes(text)) return []
-    if (isComplete && looksLikeMessage) throw badModel(site.prefix + describeMessage(site.quantifier, JSON.stringify(text)))
-    return looksLikeMessage ? [] : site.prefix + describeMessage(site.quantifier, 'a string')
+    if (isComplete && looksLikeMessage) throw badModel(site.prefix + describeMessage(site.quantifier, text))
+    return toStringGap(site, text)
   })
-  return [...new Set(warnings)]
+  const isData = ({ name }: Gap): boolean =>
+    stored.some((one) => typeof one === 'string' && name === formatGapName('string-as-condition', one))
+  const others = gaps.filter((gap) => isOfString(gap) && !isData(gap))
+  return [...gaps.filter((gap) => !isOfString(gap)), ...uniqBy([...own, ...others], ({ cause }) => cause)]
+}
+
+function toStringGap({ prefix, quantifier }: NonNullable<ReturnedString['site']>, subject: string): Gap {
+  const cause = `${prefix}the callback of \`${quantifier}\` returned a string, which counts as true and can hide a violation.`
+  return createGap('string-as-condition', { subject, cause })
 }
 
 /** Runs model code that does not go through `callModel`, such as `state`. Throws if it is impure, even if it catches the error. */
@@ -143,7 +158,9 @@ function reportImpurity(expression: string, advice: string): void {
     rethrow(error)
   }
   // A library may need the value only for a log or a cache, and the model's author cannot change it.
-  log.warnings.add(`${site.location}: a library calls ${expression}. If the model depends on the value, it is impure: the call ${advice}.`)
+  log.caveats.addUntested(
+    `${site.location}: a library calls ${expression}, and no other value than the real one was tried. The call ${advice}.`,
+  )
 }
 
 function wrapWeakInsertion(original: BuiltIn): BuiltIn {
@@ -154,8 +171,8 @@ function wrapWeakInsertion(original: BuiltIn): BuiltIn {
   }
 }
 
-/** Warns if the model's own code adds to a collection that outlives a call. Libraries use those as caches. */
-function reportSideTable({ weakCollections, warnings }: DiagnosticLog, collection: object, wrapper: BuiltIn): void {
+/** Reports a gap if the model's own code adds to a collection that outlives a call. Libraries use those as caches. */
+function reportSideTable({ weakCollections, caveats }: DiagnosticLog, collection: object, wrapper: BuiltIn): void {
   const first = weakCollections.get(collection)
   if (first === -1 || first === calls.version) return
   weakCollections.set(collection, first === undefined ? calls.version : -1)
@@ -163,11 +180,8 @@ function reportSideTable({ weakCollections, warnings }: DiagnosticLog, collectio
   const error = new Error()
   Error.captureStackTrace(error, wrapper)
   const location = directModelLocation(error)
-  if (location !== '')
-    warnings.add(
-      `${location}: an effect adds to a WeakMap or WeakSet outside the state, but the next step gets new objects and will not find the entry. ` +
-        'Unless it is only a cache, use a Map or Set in the state.',
-    )
+  const cause = `${location}: an effect adds to a WeakMap or WeakSet outside the state, but the next step gets new objects and will not find the entry.`
+  if (location !== '') caveats.addGap(createGap('weak-collection', { cause }))
 }
 
 function wrapQuantifier(name: string, original: BuiltIn): BuiltIn {
@@ -214,15 +228,15 @@ function noteString(quantifier: string, source: string, text: string, isPassedOn
   )
   // A stack trace is slow, so each string is located once.
   if (!isSpelledOut && known !== undefined && (known.looksLikeMessage || !looksLikeMessage)) return
-  const error = errorWithCallers('bad-model', describeMessage(quantifier, JSON.stringify(text)))
+  const error = errorWithCallers('bad-model', describeMessage(quantifier, text))
   const caller = modelCallSite(error)
   const site = caller?.isThroughLibrary ? null : { prefix: caller === null ? '' : `${caller.location}: `, quantifier }
   if (isSpelledOut && site !== null) rethrow(error)
   log.strings.set(text, { site, looksLikeMessage })
-  if (site !== null && looksLikeMessage) log.warnings.add(site.prefix + describeMessage(quantifier, 'a string'))
+  if (site !== null && looksLikeMessage) log.caveats.addGap(toStringGap(site, text))
 }
 
 function describeMessage(quantifier: string, returned: string): string {
   const remedy = quantifier === 'every' ? 'use everyOf(elements, check)' : 'compare it with `=== true`, or use everyOf(elements, check)'
-  return `the callback of \`${quantifier}\` returned ${returned}, which counts as true and can hide a violation. If it is a failure message, ${remedy}; otherwise return a boolean.`
+  return `the callback of \`${quantifier}\` returned ${JSON.stringify(returned)}, which counts as true and can hide a violation. If it is a failure message, ${remedy}; otherwise return a boolean.`
 }

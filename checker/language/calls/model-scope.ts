@@ -9,7 +9,7 @@ import { DiagnosticLog, logMistakes, mistakeWrappers } from './mistakes.ts'
 import { proxyWrappers } from './native-functions.ts'
 import type { Wrappers } from './wrappers.ts'
 
-/** Runs a check of a model with all wrappers, and records its mistakes for `Program.warnings`. */
+/** Runs a check of a model with all wrappers, and records its mistakes for `Program.listCaveats`. */
 export function watchCheck<Y, R>(model: Model, checksPurity: boolean, run: Generator<Y, R, void>): Generator<Y, R, void> {
   // A TLA+ specification has no JavaScript of its own. An invalid model is rejected by `run`.
   return model?.spec?.tlc === undefined ? iterateWithWrappers(run, new DiagnosticLog(checksPurity)) : run

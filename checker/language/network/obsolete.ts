@@ -1,4 +1,6 @@
 /** Binds the `obsolete` predicates of a model's networks to the slots of their inboxes. */
+import type { Caveats } from '../../../core/caveats.ts'
+import { createGap } from '../../../core/gaps.ts'
 import type { Json } from '../../../core/json.ts'
 import { type NetworkActions, type NetworkUsage, requireBoolean } from '../actions.ts'
 import { heapKey, type PlainHeap } from '../plain/plain-heap.ts'
@@ -41,7 +43,7 @@ export class ObsoleteRules {
     )
   }
 
-  /** Allows a function to inspect the messages in flight without a warning. The boundary may, because it only limits the search. */
+  /** Allows a function to inspect the messages in flight without a gap. The boundary may, because it only limits the search. */
   allowInspection(test: (s: StateObject) => boolean): (s: StateObject) => boolean {
     if (this.#rules.length === 0) return test
     return (s) => {
@@ -55,14 +57,18 @@ export class ObsoleteRules {
   }
 
   /** Describes the ways in which discarded messages could matter that the checker does not verify. */
-  listWarnings(hasLiveness: boolean): string[] {
-    return this.#rules.flatMap(({ network, usage }) =>
-      [
-        ...(usage.reads > usage.boundaryReads
-          ? [`The model reads ${network}.pending or ${network}.size, which omit obsolete messages.`]
-          : []),
-        ...(hasLiveness ? [`Liveness was checked as if the obsolete messages of ${network} could not delay others.`] : []),
-      ].map((warning) => `${warning} If that matters, check without \`obsolete\`.`),
-    )
+  listCaveats(hasLiveness: boolean): Caveats {
+    const read = this.#rules.filter(({ usage }) => usage.reads > usage.boundaryReads)
+    return {
+      gaps: read.map(({ network: subject }) =>
+        createGap('obsolete-messages', {
+          subject,
+          cause: `The model reads ${subject}.pending or ${subject}.size, which omit obsolete messages.`,
+        }),
+      ),
+      untested: hasLiveness
+        ? this.#rules.map(({ network }) => `Liveness assumes that the obsolete messages of ${network} delay no others.`)
+        : [],
+    }
   }
 }

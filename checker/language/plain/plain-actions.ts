@@ -2,6 +2,7 @@
  * Adapts the actions and properties of a model with plain fields. The engine identifies a step by JSON arguments, so it sees labels, and the
  * model's functions get the very objects that `each`, `over` or `choose` lists in their own call.
  */
+import { createGap } from '../../../core/gaps.ts'
 import { type Classifier, findReachable, isReference } from '../../values/classes.ts'
 import { ObjectSnapshot } from '../../values/snapshot.ts'
 import { LabelledArguments } from '../../values/summary.ts'
@@ -55,7 +56,7 @@ export function adaptAction(name: string, action: Action, classes: Classifier): 
     const listed = hasOwnList && over(s, ...args.slice(0, -1))
     if (!hasOwnList || domainOf(listed) !== undefined) return receiveElement(s, label)
     const element = new LabelledArguments(requireList(listed), classes).find(label)
-    if (action.fair === 'each') warnOfChangingUnit(name, element as object, findHeap(s))
+    if (action.fair === 'each') reportChangingUnit(name, element as object, findHeap(s))
     return element
   }
   const count = each === null ? 1 : 2
@@ -157,15 +158,14 @@ export function adaptProperty(property: Property, layout: Layout): Property {
 }
 
 /**
- * Warns if an action is fair to a mutable object of the state. A unit of fairness is named by the label of its argument, so an object that
+ * Reports a gap if an action is fair to a mutable object of the state. A unit of fairness is named by the label of its argument, so an object that
  * changes becomes another unit.
  */
-function warnOfChangingUnit(action: string, element: object, heap: PlainHeap): void {
-  const { registry, warnings } = heap.fields.rules
-  if (heap.holds(element) && !registry.constants.has(element))
-    warnings.add(
-      `Action ${action} is fair to each object that \`over\` lists, but tells them apart only by their contents, which may change. List their IDs instead.`,
-    )
+function reportChangingUnit(action: string, element: object, heap: PlainHeap): void {
+  const { registry, caveats } = heap.fields.rules
+  if (!heap.holds(element) || registry.constants.has(element)) return
+  const cause = `Action ${action} is fair to each object that \`over\` lists, but tells them apart only by their contents, which may change.`
+  caveats.addGap(createGap('changing-fairness', { subject: action, cause }))
 }
 
 /** Makes the explorer show the source of the model's function in place of its wrapper. */

@@ -3,7 +3,9 @@
  *
  * A label is the JSON value that identifies an argument in a step.
  */
+
 import { isPlainContainer } from '../../../core/canonical-key.ts'
+import type { CaveatLog } from '../../../core/caveats.ts'
 import type { Json } from '../../../core/json.ts'
 import type { CellCodec } from '../../values/cell-codec.ts'
 import { isReference } from '../../values/classes.ts'
@@ -15,7 +17,7 @@ export interface BoundaryRules {
   /** The slots in which networks keep their messages. These are encoded, so that a receiver gets an exact copy. */
   readonly inboxes: ReadonlySet<number>
   readonly codec: CellCodec
-  readonly warnings: Set<string>
+  readonly caveats: CaveatLog
 }
 
 export class SlotBoundary implements SlotAccess {

@@ -2,8 +2,10 @@
  * A disk as one composite slot. A crash is a step of its own, or interrupts another step at a sync. Other operations need no crash point:
  * only a sync shrinks the set of contents that a crash can leave.
  */
+
 import { posix } from 'node:path'
 import { createCanonicalKey } from '../../../core/canonical-key.ts'
+import type { CaveatLog } from '../../../core/caveats.ts'
 import { badModel, UserError } from '../../../core/errors.ts'
 import { type Json, sameJson } from '../../../core/json.ts'
 import { validateOptions } from '../../../core/options.ts'
@@ -160,7 +162,7 @@ export function disk(options: DiskOptions<unknown> = {}): Slot<unknown, unknown>
  * Lets crashes interrupt the actions of a model. An interrupted step keeps its changes so far, and continues with the crash handler.
  * @throws UserError `bad-model` unless each disk has exactly one handler
  */
-export function withCrashes(layout: Layout, actions: ActionRecord, warnings: Set<string>): ActionRecord {
+export function withCrashes(layout: Layout, actions: ActionRecord, caveats: CaveatLog): ActionRecord {
   const disks = Object.entries(layout).flatMap(([name, slot]) => {
     if (!('interruption' in slot)) return []
     const control = slot as unknown as Interruptible
@@ -168,7 +170,7 @@ export function withCrashes(layout: Layout, actions: ActionRecord, warnings: Set
     if (handler === undefined || others.length > 0)
       throw badModel(`the disk "${name}" needs exactly one crash handler, as in crash: on.crash('${name}', { then: (s) => { ... } })`)
     if (control.crashes === 0)
-      warnings.add(`The disk "${name}" never crashes, so a missing sync has no effect. Set its \`crashes\` above 0.`)
+      caveats.addUntested(`The disk "${name}" never crashes, so a missing sync has no effect. Set its \`crashes\` above 0.`)
     return [{ control, handler }]
   })
   if (disks.length === 0) return actions

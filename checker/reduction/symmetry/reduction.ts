@@ -1,5 +1,6 @@
 /** Symmetry reduction: supplies visited sets that store one state per orbit, and verifies during the search that the model is symmetric. */
 
+import type { Caveats } from '../../../core/caveats.ts'
 import { badModel, badOption, isUserError } from '../../../core/errors.ts'
 import { invariant } from '../../../core/invariant.ts'
 import type { Space } from '../../engine/space.ts'
@@ -94,8 +95,8 @@ export class SymmetryReduction {
     return this.#symmetry.ofValues?.isTrusted === true
   }
 
-  get warnings(): readonly string[] {
-    return [...(this.isTrusted ? [trustWarning] : []), ...(this.#symmetry.findUnusedAnnotations?.() ?? [])]
+  get caveats(): Caveats {
+    return { untested: this.isTrusted ? [trustedSymmetry] : [], warnings: this.#symmetry.findUnusedAnnotations?.() }
   }
 
   get counts(): OrbitCounts {
@@ -164,8 +165,7 @@ export class SymmetryReduction {
   }
 }
 
-const trustWarning =
-  'SYMMETRY was trusted without verification (--trust-symmetry). If the specification is not symmetric, states and violations may have been missed.'
+const trustedSymmetry = 'The check assumes that the specification is symmetric, as SYMMETRY declares (--trust-symmetry).'
 
 /**
  * Returns the swaps of two processes, as operations on slots. Returns `null` for a symmetry of values that does not allow every swap, or in

@@ -1,5 +1,6 @@
 /** Describes what the searches beyond the bounds of a check have found and covered; see bound-probes.ts. */
-import { groupsOf } from '../core/groups.ts'
+import { uniqBy } from '../core/collections.ts'
+import { createGap, type Gap } from '../core/gaps.ts'
 import { plural } from '../core/text/quantities.ts'
 import { formatConstants } from './language/constants.ts'
 import type { BoundProbe, CheckResult, ScopeProbe } from './search/result.ts'
@@ -7,25 +8,17 @@ import type { BoundProbe, CheckResult, ScopeProbe } from './search/result.ts'
 /** The fields that the probes add to the result of a check. */
 export type ProbeResults = Pick<CheckResult, 'probes' | 'scopeProbes' | 'probeWalks'>
 
-/** A property that is violated beyond the bounds, or `null` for an error of the model there. */
-interface ProbeWarning {
-  readonly property: string | null
-  /** Where it is violated, such as `with reads=2`. */
-  readonly where: string
-  readonly warning: string
-  /** The options of its first finding. */
-  readonly options: BoundProbe['options']
-}
-
-/** Returns a warning for each property that is violated beyond the bounds. A raised bound is easier to read than a scope, and comes first. */
-export function listProbeFindings({ probes = [], scopeProbes = [] }: ProbeResults): ProbeWarning[] {
-  const findings = [...probes, ...scopeProbes].filter(({ options }) => options !== undefined)
-  return [...groupsOf(findings, ({ property = null }) => property)].map(([property, group]) => {
-    const raised = group.filter((finding) => 'raised' in finding)
-    const where = raised.length > 0 ? describeProbes(raised) : `with ${formatConstants((group[0] as ScopeProbe).constants)}`
-    const warning = `${property === null ? 'The model fails with an error' : `${property} is violated`} ${where}.`
-    return { property, where, warning, options: group[0]?.options }
+/** Returns the gaps for the findings of probes, none of which is a violation of the checked design within its boundary. */
+export function listProbeGaps({ probes = [], scopeProbes = [] }: ProbeResults): Gap[] {
+  const gaps = [...probes, ...scopeProbes].flatMap((probe) => {
+    const { property, options } = probe
+    if (property === undefined || options === undefined) return []
+    const where = 'raised' in probe ? describeProbes([probe]) : `with ${formatConstants(probe.constants)}`
+    if (property === null) return createGap('error-beyond-bounds', { cause: `The model fails with an error ${where}.`, options })
+    const cause = `${property} is violated ${where}.`
+    return createGap('raised' in probe ? 'outside-boundary' : 'other-design', { subject: property, cause, options })
   })
+  return uniqBy(gaps, ({ name }) => name)
 }
 
 /** Returns a line that says where else no violation was found, or `null` if there is no such place. */

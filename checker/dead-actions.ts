@@ -1,0 +1,72 @@
+/**
+ * Finds the actions of a passing model that never run. An invariant also holds if nothing happens, so they are gaps, unless a `sometimes` or
+ * a liveness property shows that the model works. An action that the constants switch off is part of the scope instead.
+ */
+import { pick } from '../core/collections.ts'
+import { createGap, type Gap } from '../core/gaps.ts'
+import { finish } from '../core/generators.ts'
+import { defaultTimeMs, runProbe, unit } from './bound-probes.ts'
+import type { ProgramAction } from './language/actions.ts'
+import { watchCheck } from './language/calls/model-scope.ts'
+import { programOptionNames } from './language/options.ts'
+import type { Program } from './language/program.ts'
+import { isSetByUser } from './language/select-constants.ts'
+import { classifyAction } from './liveness/causes.ts'
+import { prepareSearch } from './run-search.ts'
+import type { CheckResult } from './search/result.ts'
+import type { CheckOptions } from './strategies/check-options.ts'
+import { replaceProperties } from './triggers.ts'
+
+/** The units of `bound-probes.ts` for each search with a raised constant. */
+const share = 0.5
+
+/** @param result the result of a complete search that holds */
+export function findDeadActions(instance: Program, options: CheckOptions, { actions, ineffective }: CheckResult): Gap[] {
+  if (instance.tlc !== null || instance.model.spec.isGenerated || instance.declaresProgress) return []
+  const isDead = ({ name }: ProgramAction): boolean => actions[name]?.enabled === 0
+  const ordinary = instance.actions.filter((action) => classifyAction(action) === 'ordinary')
+  const isIdle = instance.actions.every((action) => isDead(action) || ineffective.includes(action.name))
+  let dead = isIdle ? ordinary : ordinary.filter((action) => isDead(action) && !isSwitchedOff(action))
+  for (const constants of isIdle ? [] : listLargerScopes(instance, options))
+    for (const strategy of ['bfs', 'swarm'] as const) {
+      const counts = dead.length === 0 ? {} : countActions(instance, { ...options, constants, strategy })
+      dead = dead.filter(({ name }) => !counts[name]?.taken)
+    }
+  return dead.map((action) => {
+    const fate = !isDead(action)
+      ? 'never changes the state'
+      : action.stepOf === undefined
+        ? 'is never enabled'
+        : 'is never reached or passed'
+    return createGap('dead-action', { subject: action.name, cause: `${action.name} ${fate}, and no property shows that the model works.` })
+  })
+}
+
+/** Returns whether an action has no instance whose guard needs to read the state. */
+function isSwitchedOff({ each, over, when }: ProgramAction): boolean {
+  const { proxy: state, revoke } = Proxy.revocable({}, {})
+  revoke()
+  try {
+    return over === null && each.every((element) => when?.(state as never, element as never) === false)
+  } catch {
+    return false
+  }
+}
+
+/** Raises each number that is zero or that the user has set, alone and then all together. */
+function listLargerScopes({ model, constants }: Program, options: CheckOptions): NonNullable<CheckOptions['constants']>[] {
+  const raises = Object.entries(constants).flatMap(([name, value]) =>
+    typeof value === 'number' && (value === 0 || isSetByUser(model, options, name)) ? [{ [name]: value + 1 }] : [],
+  )
+  return [...raises, ...(raises.length > 1 ? [Object.assign({}, ...raises)] : [])].map((raise) => ({ ...options.constants, ...raise }))
+}
+
+/** Searches briefly without any property. */
+function countActions(instance: Program, given: CheckOptions): CheckResult['actions'] {
+  const plain = { symmetry: false, reduce: false, checkPurity: false, timeMs: defaultTimeMs } as const
+  const options = { ...pick(given, [...programOptionNames, 'strategy', 'signal', 'memoryBytes']), ...plain }
+  const run = runProbe(instance, options, { share, maxStates: share * unit.states }, (variant, all) =>
+    prepareSearch({ ...replaceProperties(variant, () => []), done: null }, all),
+  )
+  return finish(watchCheck(instance.model, false, run)).actions ?? {}
+}

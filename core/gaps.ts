@@ -1,0 +1,211 @@
+/**
+ * The kinds of gap. A **gap** is a reason why a check that found no violation has not tested its claim: it was blind to something that the
+ * claim depends on, or it could not have failed. The manual's list is generated from this table.
+ */
+
+/** A reason why a check has not tested its claim. Unless it is accepted, the check is inconclusive. */
+export interface Gap {
+  /** The kind of gap and its subject, if it has one, as in `dead-action:pay`. The option `accept` takes this name. */
+  readonly name: string
+  /** What the check has observed, in complete sentences. */
+  readonly cause: string
+  /** How to close the gap, in complete sentences. */
+  readonly remedy: string
+  readonly isAccepted: boolean
+  /** The options with which a check of the same model tests the matter. Absent if none are known. */
+  readonly options?: Readonly<Record<string, unknown>>
+}
+
+export interface GapKind {
+  /** The checks that report it, as the manual groups them. */
+  readonly of: 'Models' | 'TLA+ specifications' | 'Implementations'
+  /** The placeholder for the subject in its name, if it has one. */
+  readonly subject?: string
+  /** When it arises, as a clause. */
+  readonly when: string
+  readonly remedy: string
+  /** Whether it means only that the check could not have failed. A row of a table may intend that, as one without failovers does. */
+  readonly isVacuity?: true
+}
+
+const kinds = {
+  'known-bug-missed': {
+    of: 'Models',
+    subject: 'BUG',
+    when: 'a known bug is switched on, and the check does not find it',
+    remedy: 'Test that the scenario of the bug is possible; see docs/how-to/test-scenarios.md.',
+    isVacuity: true,
+  },
+  'dead-action': {
+    of: 'Models',
+    subject: 'ACTION',
+    when: 'an action never runs, and no `sometimes` or liveness property shows that the model works',
+    remedy: 'Correct the model, or add a `sometimes` property that describes its useful work.',
+    isVacuity: true,
+  },
+  'vacuous-property': {
+    of: 'Models',
+    subject: 'PROPERTY',
+    when: 'no state satisfies the first condition of a `leadsTo`',
+    remedy: 'Correct the condition, or choose constants with which it occurs.',
+    isVacuity: true,
+  },
+  'never-returns': {
+    of: 'Models',
+    subject: 'OPERATION',
+    when: 'a monitor records invocations of an operation, and none of them returns in any execution',
+    remedy: 'Correct the model, so that the operation can complete.',
+    isVacuity: true,
+  },
+  'weak-constants': {
+    of: 'Models',
+    subject: 'CONSTANTS',
+    when: 'a bundled model knows that the property cannot fail with the constants that you set',
+    remedy: 'Check it with the constants that the report gives.',
+    isVacuity: true,
+  },
+  'no-properties': {
+    of: 'Models',
+    when: 'nothing is checked, not even for deadlock',
+    remedy: 'Add a property.',
+  },
+  'unhandled-message': {
+    of: 'Models',
+    subject: 'NETWORK.KIND',
+    when: 'a kind of message is sent, and no handler ever accepts it',
+    remedy: 'Add an `on.receive` for it.',
+  },
+  'misspelt-field': {
+    of: 'Models',
+    subject: 'FIELD',
+    when: 'the model reads a field that no value has, and whose name is close to that of another',
+    remedy: 'Correct the name, or give the field an initial value.',
+  },
+  'outside-boundary': {
+    of: 'Models',
+    subject: 'PROPERTY',
+    when: 'a property is violated outside the `boundary`',
+    remedy: 'Fix the violation, or guard the actions that lead to it.',
+  },
+  'other-design': {
+    of: 'Models',
+    subject: 'PROPERTY',
+    when: "a property is violated in the design that a known bug's constants select, although the bug is off",
+    remedy: 'Fix that design, or set the constants of the one that you mean.',
+  },
+  'error-beyond-bounds': {
+    of: 'Models',
+    when: 'the model throws an error beyond the bounds of the check',
+    remedy: 'Fix the error, or set the bound yourself.',
+  },
+  'unfinished-probes': {
+    of: 'Models',
+    when: 'the search beyond the bounds is interrupted, or reaches a limit that you did not set',
+    remedy: 'Let it finish, or skip it with --no-probe-bounds (probeBounds: false).',
+  },
+  'differs-from-javascript': {
+    of: 'Models',
+    when: 'a path has another result in plain JavaScript than in the search',
+    remedy: 'Keep ordered data in lists, and compare IDs instead of objects.',
+  },
+  'string-as-condition': {
+    of: 'Models',
+    subject: 'STRING',
+    when: 'the callback of `every` or `some` returns a string that no state holds, and so may be a failure message',
+    remedy: 'Return a boolean, or use `everyOf`.',
+  },
+  'weak-collection': {
+    of: 'Models',
+    when: 'an effect adds to a `WeakMap` or `WeakSet` outside the state',
+    remedy: 'Use a `Map` or `Set` in the state. If it is only a cache, turn off the purity check.',
+  },
+  'changing-fairness': {
+    of: 'Models',
+    subject: 'ACTION',
+    when: 'an action is fair to each of some objects, whose contents change',
+    remedy: 'List their IDs in `over` instead.',
+  },
+  'obsolete-messages': {
+    of: 'Models',
+    subject: 'NETWORK',
+    when: 'the model reads `pending` or `size` of a network that discards obsolete messages',
+    remedy: 'Do not read them, or remove `obsolete`.',
+  },
+  'no-configuration': {
+    of: 'TLA+ specifications',
+    when: 'a specification with variables has no configuration, so none of its properties is checked',
+    remedy: 'Create the configuration, with an INVARIANT or a PROPERTY.',
+  },
+  'stale-translation': {
+    of: 'TLA+ specifications',
+    subject: 'MODULE',
+    when: 'the translation in a file is not that of its PlusCal algorithm',
+    remedy: 'Check the algorithm with --retranslate, or update the file with `counterpoint translate`.',
+  },
+  'event-not-reached': {
+    of: 'Implementations',
+    when: "no run of a replay contains the trace's decisive event",
+    remedy: 'Give the nodes the calls and faults that the event needs.',
+  },
+  'always-refused': {
+    of: 'Implementations',
+    subject: 'ACTION',
+    when: 'the code refuses an action every time, also where the correct design allows it',
+    remedy: 'Correct the setup or the code, so that the action can succeed.',
+  },
+  'never-compared': {
+    of: 'Implementations',
+    subject: 'ACTION',
+    when: 'no walk of `fuzz` has compared an action with the model',
+    remedy: 'Raise the number of steps or walks, or skip the action.',
+  },
+  'pending-requests': {
+    of: 'Implementations',
+    when: 'requests of a step are still in flight when its result is compared',
+    remedy: 'Await them in the action.',
+  },
+  'steps-not-compared': {
+    of: 'Implementations',
+    when: 'timers that the model lacks have changed the nodes, so some steps could not be compared',
+    remedy: 'Add the timers to the model, or turn them off in the test.',
+  },
+  'untested-property': {
+    of: 'Implementations',
+    subject: 'PROPERTY',
+    when: 'nothing that the nodes or clients did could have violated a property',
+    remedy: 'Make the calls that the property is about succeed.',
+  },
+  'uncontrolled-io': {
+    of: 'Implementations',
+    when: 'a node does work that the simulation can neither order nor time',
+    remedy: 'Replace that work in the test.',
+  },
+  'late-messages': {
+    of: 'Implementations',
+    subject: 'TYPE',
+    when: 'nodes send a type of message only after the faults have ended',
+    remedy: 'Lengthen the schedules, or shorten the timer that sends them.',
+  },
+} as const
+
+export type GapKindName = keyof typeof kinds
+export const gapKinds: Readonly<Record<GapKindName, GapKind>> = kinds
+
+interface GapDetails extends Pick<Gap, 'cause' | 'options'> {
+  /** What the gap is about. It must not depend on line numbers or counts, since users write it into `accept`. */
+  readonly subject?: string
+  /** Replaces the remedy of the kind by a more specific one. */
+  readonly remedy?: string
+}
+
+export function createGap(kind: GapKindName, { subject, cause, remedy = gapKinds[kind].remedy, options }: GapDetails): Gap {
+  return { name: formatGapName(kind, subject), cause, remedy, isAccepted: false, ...(options && { options }) }
+}
+
+export function formatGapName(kind: GapKindName, subject: string | undefined): string {
+  return subject === undefined ? kind : `${kind}:${subject}`
+}
+
+export function getGapKind({ name }: Gap): GapKindName {
+  return name.split(':', 1).join() as GapKindName
+}
