@@ -194,9 +194,13 @@ function allowWalks(walked: Program, share: number, count = 1): Allowance {
   return { share: share / count, maxStates: (share * unit.work) / estimateStepCost(walked) / count, lengthShare: share }
 }
 
-/** Adds the derived bounds to the options. Otherwise a raised fault budget would replace a derived fault, instead of adding to it. */
+/**
+ * Adds the derived bounds and named choices to the options. Otherwise a raised fault budget would replace a derived fault, instead of adding
+ * to it, and a raised bound could select another claim.
+ */
 function withDerivedBounds({ model, selection }: Program, options: CheckOptions): CheckOptions {
-  const bounds = selection.derived.flatMap(({ constants }) => Object.entries(constants)).filter(([name]) => isBound(model.constants[name]))
+  const derived = selection.derived.flatMap(({ constants }) => Object.entries(constants))
+  const bounds = derived.filter(([name, value]) => isBound(model.constants[name]) || typeof value === 'string')
   return model.spec.questions === undefined ? options : { ...options, constants: { ...options.constants, ...Object.fromEntries(bounds) } }
 }
 

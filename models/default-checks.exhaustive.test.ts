@@ -1,7 +1,10 @@
-/** Plants each known bug in the five protocols, without the constants that it declares, and requires that the default check reports it. */
+/**
+ * Requires that the default check of each model passes, also beyond its bounds. Then plants each known bug in the five protocols, without the
+ * constants that it declares, and requires that the default check reports it.
+ */
 import { describe, expect, it } from 'vitest'
 import { check, type Model } from '../checker/index.ts'
-import { chubby, dynamo, raft, replication, transactions } from './index.ts'
+import { chubby, dynamo, models, raft, replication, transactions } from './index.ts'
 
 /** Returns a copy of a model whose code always has a bug, as if someone had made that mistake in it. */
 function plantBug(model: Model, planted: string): Model {
@@ -18,6 +21,10 @@ function plantBug(model: Model, planted: string): Model {
   }
   return { ...model, spec }
 }
+
+it.each(models)('passes the default check of $name, without a gap', (model) => {
+  expect(check(model, { probeBounds: true })).toMatchObject({ verdict: 'holds', gaps: [] })
+})
 
 describe.each([raft, dynamo, transactions, replication, chubby])('the default check of $name', (model) => {
   it.each(Object.keys(model.bugs))('reports the bug %s', (bug) => {

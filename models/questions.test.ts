@@ -7,8 +7,8 @@ const derivedBy = (model: Model, options: ProgramOptions) =>
   Object.assign({}, ...program(model, options).selection.derived.map(({ constants }) => constants))
 
 describe.each(protocols)('$name', (model) => {
-  it('derives nothing for its default check', () => {
-    expect(program(model).selection).toMatchObject({ derived: [], gaps: [] })
+  it('includes a fault in its default check, which has no gap', () => {
+    expect(program(model)).toMatchObject({ scope: expect.not.stringContaining('no faults'), selection: { gaps: [] } })
   })
 
   it('has every property that it offers, without an obstacle, and keeps the constants when all are set', () => {
@@ -30,7 +30,12 @@ describe.each(protocols)('$name', (model) => {
 })
 
 it.each([
-  [dynamo, { constants: { crashes: 1 } }, {}],
+  [dynamo, {}, { check: 'freshness', crashes: 1 }],
+  [dynamo, { constants: { drops: 1 } }, { check: 'freshness' }],
+  [dynamo, { constants: { reads: 2 } }, {}],
+  [dynamo, { constants: { readRepair: 'sync' } }, { reads: 2 }],
+  [chubby, {}, { failovers: 1 }],
+  [chubby, { constants: { deaths: 1 } }, {}],
   [dynamo, { constants: { N: 5, R: 3, W: 3 }, properties: ['freshReads'] }, { check: 'freshness', nodes: 5 }],
   [dynamo, { constants: { quorum: 'sloppy', partitions: 1 }, properties: ['freshReads'] }, { check: 'freshness', nodes: 4 }],
   [dynamo, { constants: { quorum: 'sloppy', W: 3 }, properties: ['freshReads'] }, { check: 'freshness', nodes: 4, crashes: 2 }],
@@ -63,19 +68,19 @@ it.each([0, 1, 2])('loses a write under last-writer-wins with skew=%i', (skew) =
   expect(check(dynamo, { constants: { versions: 'lww', skew }, properties: ['durability'] }).verdict).toBe('violated')
 })
 
-it('warns if reads with a sloppy quorum are fresh for lack of nodes', () => {
+it('is inconclusive if reads with a sloppy quorum are fresh for lack of nodes', () => {
   const constants = { quorum: 'sloppy', N: 2, R: 2, W: 2, partitions: 1 }
   const { verdict, gaps } = check(dynamo, { constants, properties: ['freshReads'] })
-  expect([verdict, gaps.map((gap) => gap.options?.constants)]).toMatchObject(['holds', [{ nodes: 4 }]])
+  expect([verdict, gaps.map((gap) => gap.options?.constants)]).toMatchObject(['inconclusive', [{ nodes: 4 }]])
   expect(check(dynamo, { constants: { ...constants, nodes: 4 }, properties: ['freshReads'] }).verdict).toBe('violated')
 })
 
-it('warns if one workload cannot test all the named properties', () => {
-  const { verdict, warnings, gaps } = check(transactions, {
+it('is inconclusive if one workload cannot test all the named properties', () => {
+  const { verdict, gaps } = check(transactions, {
     constants: { control: 'snapshot-first-updater-wins' },
     properties: ['P4', 'A5B'],
   })
-  expect([verdict, warnings]).toEqual(['holds', [expect.stringContaining('proves little with workload=lost-update')]])
+  expect([verdict, gaps[0]?.cause]).toEqual(['inconclusive', expect.stringContaining('proves little with workload=lost-update')])
   expect(gaps[0]?.options?.constants).toEqual({ workload: 'write-skew' })
 })
 
@@ -84,21 +89,21 @@ it.each([
   [{ N: 2, crashes: 2 }, [{ N: 3 }]],
   [{ N: 2 }, []],
   [{ N: 1, quorum: 'sloppy' }, []],
-])('warns of the availability of %j only if every coordinator can crash', (constants, remedies) => {
+])('reports a gap in the availability of %j only if every coordinator can crash', (constants, remedies) => {
   const { verdict, gaps } = check(dynamo, { constants: { ...constants, R: 1, W: 1 }, properties: ['availability'] })
-  expect([verdict, gaps.map((gap) => gap.options?.constants)]).toEqual(['holds', remedies])
+  expect([verdict, gaps.map((gap) => gap.options?.constants)]).toEqual([remedies.length > 0 ? 'inconclusive' : 'holds', remedies])
 })
 
-it('does not claim that a pass also holds with a bound at which it would warn', () => {
+it('does not claim that a pass also holds with a bound at which it would have a gap', () => {
   const constants = { nodes: 2, N: 2, R: 1, W: 1, readers: 0 }
   const { probes } = check(dynamo, { constants, properties: ['availability'], probeBounds: true })
   expect(probes).toContainEqual({ raised: { constant: 'crashes', value: 2 }, isComplete: false })
   expect(probes).toContainEqual({ raised: { constant: 'drops', value: 1 }, isComplete: true })
 })
 
-it('reports the derived constants of a cell, and does not warn of a row that rules a violation out', () => {
+it('reports the derived constants of a cell, and no gap for a row that rules a violation out', () => {
   const columns = { durable: { property: 'durable' } }
   const table = { about: '', rows: { none: { constants: { failover: 'none' } } }, columns, expect: { none: ['holds'] } }
-  const { cells, warnings } = checkTable({ ...replication, tables: { table } }, 'table')
-  expect([cells[0]?.checks[0]?.constants, warnings]).toEqual([{ failover: 'none', check: 'durable', clients: 'w w' }, []])
+  const { cells, gaps } = checkTable({ ...replication, tables: { table } }, 'table')
+  expect([cells[0]?.checks[0]?.constants, gaps]).toEqual([{ failover: 'none', check: 'durable', clients: 'w w' }, []])
 })

@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { program } from '../../checker/index.ts'
+import { formerDefaultConstants } from '../../models/former-constants.ts'
 import { models, raft, transactions } from '../../models/index.ts'
 import { isSameDefinition } from './identity.ts'
 
@@ -22,7 +23,8 @@ it.each(recorded)('continues a checkpoint of $name from $release, unless the mod
   const remedy = isListed
     ? `remove '${key}' from deliberateChanges, since its checkpoints continue`
     : `the slots, actions, properties or released instances of ${name} have changed, so its checkpoints restart. If that is intended, add '${key}' to deliberateChanges in this file, and say so in the changelog`
-  expect(isSameDefinition(program(model), digest), remedy).toBe(!isListed)
+  const constants = formerDefaultConstants.get(name) ?? {}
+  expect(isSameDefinition(program(model, { constants }), digest), remedy).toBe(!isListed)
 })
 
 it.each([

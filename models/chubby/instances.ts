@@ -3,7 +3,7 @@ import type { Instance } from '../../checker/index.ts'
 
 // biome-ignore format: one instance a line
 export const instances: readonly Instance[] = [
-  { expect: 'holds', distinct: 35_856, generated: 132_471, depth: 29 },
+  { constants: { failovers: 0 }, expect: 'holds', distinct: 35_856, generated: 132_471, depth: 29 },
   { constants: { failovers: 1 }, expect: 'holds', distinct: 657_313, generated: 2_617_389, depth: 37, isSlow: true },
   { constants: { failovers: 1, grace: 1 }, expect: 'holds', distinct: 2_482_439, generated: 10_311_733, depth: 37, isSlow: true },
 

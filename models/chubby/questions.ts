@@ -67,6 +67,8 @@ export const questions: ModelQuestions<Settings> = {
   },
   derive: (question) => {
     const { constants: c, properties } = question
+    if (properties.length === 0 && !(Object.keys(c) as (keyof Settings)[]).some((name) => question.isSet(name)))
+      question.require({ failovers: 1 }, 'a lock has to outlast its master')
     if (c.clients < 2 && ['ordered', 'exclusive', 'handOver'].some((name) => properties.includes(name)))
       question.require({ clients: 2 }, 'the lock has to pass from one client to another')
     if (properties.includes('survival') || (properties.length === 0 && c.outage > 0 && c.deaths === 0)) deriveFailover(question)

@@ -12,7 +12,7 @@ const sloppy = { nodes: 3, N: 2, R: 1, W: 1, quorum: 'sloppy' }
 
 /** R + W > N with write-back of reads is atomic, provided that timestamps follow the order of the writes. */
 const atomic: readonly Instance[] = [
-  { expect: 'holds', distinct: 304, generated: 988, depth: 7 },
+  { constants: { check: 'linearizability', reads: 1 }, expect: 'holds', distinct: 304, generated: 988, depth: 7 },
   { constants: { reads: 2, readRepair: 'sync' }, expect: 'holds', distinct: 1_568, generated: 5_422, depth: 10 },
   { constants: { readers: 2, readRepair: 'sync' }, expect: 'holds', distinct: 15_001, generated: 71_455, depth: 10 },
   { constants: { reads: 2, readRepair: 'sync', crashes: 1 }, expect: 'holds', distinct: 10_459, generated: 39_745, depth: 13 },
@@ -214,6 +214,7 @@ export const instances: readonly Instance[] = [
   ...withBugs,
   ...withoutBugs,
   ...blockingRepair,
+  { expect: 'holds', distinct: 1_867, generated: 6_823, depth: 8 },
 ]
 
 /** Returns the constants for a bug, with explicit zeros for its unused faults, which the model would derive without the bug. */

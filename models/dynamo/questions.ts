@@ -84,6 +84,7 @@ export const questions: ModelQuestions<Settings> = {
   },
   derive: (question) => {
     const c = question.constants
+    deriveDefaultQuestion(question)
     if (c.versions === 'vector' && c.check === 'linearizability' && question.properties.length === 0)
       question.require({ check: 'durability' }, 'reads that return siblings cannot be checked for linearizability')
     const isFaultGiven = countFaults(c) > 0
@@ -96,6 +97,21 @@ export const questions: ModelQuestions<Settings> = {
     if (asks(question, 'freshReads')) warnOfFewStandIns(question)
     if (asks(question, 'durability')) warnOfInstantWrites(question)
   },
+}
+
+/** The constants that the default question may vary. */
+const bounds: readonly string[] = ['writers', 'writes', 'readers', 'reads', 'crashes', 'partitions', 'drops', 'suspicions']
+
+/**
+ * Asks what the default design guarantees at every size: fresh reads, despite a fault. A check that chooses a design, or several reads, is
+ * about linearizability, which a second read can violate.
+ */
+function deriveDefaultQuestion(question: DynamoQuestion): void {
+  const c = question.constants
+  const given = (Object.keys(c) as (keyof Settings)[]).filter((name) => question.isSet(name))
+  if (question.properties.length > 0 || c.readers * c.reads > 1 || !given.every((name) => bounds.includes(name))) return
+  question.require({ check: 'freshness' }, 'without read repair, overlapping quorums make reads fresh, but not linearizable')
+  if (given.length === 0) question.require({ crashes: 1 }, 'quorums are meant to outlast a fault')
 }
 
 /** Returns whether the check names a property, or checks it because it names none. */
