@@ -103,7 +103,7 @@ describe('a common mistake gets a remedy', () => {
   })
 
   it('if an unknown option resembles no other', () => {
-    expect(() => assertions.assertHolds(counter, { deadline: 1 } as never)).toThrow(/expected one of .*timeMs.*failOnWarning$/)
+    expect(() => assertions.assertHolds(counter, { deadline: 1 } as never)).toThrow(/expected one of .*timeMs.*failOnWarning, accept$/)
   })
 })
 

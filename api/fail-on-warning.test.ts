@@ -14,16 +14,14 @@ const dice = defineModel({
 })
 const options = { probeBounds: true, failOnWarning: true }
 
-it('fails an assertion with the warning and the options that show its trace', () => {
-  expect(() => assertHolds(dice, options)).toThrow(/low is violated with sides=3.*"sides":3/)
+it('fails an assertion with a warning', () => {
+  expect(() => assertHolds(dice, { failOnWarning: true, bugDepth: 2 })).toThrow(/1 warning, and failOnWarning is set/)
   assertHolds(dice, { ...options, constants: { limit: 99 } })
 })
 
-it('suggests options that also show the trace if the assertion accepts a sample', () => {
-  const given = { ...options, requireExhaustive: false }
-  const message = toHold.call({ isNot: false }, dice, given).message()
-  const suggested = JSON.parse(/add the options (\{.*\})/.exec(message)?.[1] ?? '')
-  expect(() => assertHolds(dice, { ...given, ...suggested })).toThrow('low: violated')
+it('is not needed for a violation beyond the bounds, even in a sample', () => {
+  for (const more of [{}, { requireExhaustive: false }])
+    expect(() => assertHolds(dice, { probeBounds: true, ...more })).toThrow(/violated with sides=3.*default sides=2.*low: violated/s)
 })
 
 it('fails a negated matcher whose check is violated with a warning', () => {

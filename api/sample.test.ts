@@ -31,12 +31,12 @@ it('an unfinished search suggests a sample', () => {
   expect(() => assertHolds(counters, { maxStates: 10 })).toThrow('requireExhaustive: false')
 })
 
-it('a known bug that an accepted sample misses is a warning, which does not just blame the size', () => {
+it('a known bug that a sample misses is a gap, which does not just blame the size', () => {
   const options = { ...smallSample, maxDepth: 45, bugs: ['overflow'] }
-  const warning = /overflow is switched on, but was not found\. The model may lack a step.*the sample may be too small/
-  expect(check(counters, options)).toMatchObject({ sample: { isAccepted: true }, warnings: [expect.stringMatching(warning)] })
-  assertHolds(counters, options)
-  expect(console.warn).toHaveBeenCalledWith(expect.stringMatching(warning))
-  expect(() => assertHolds(counters, { ...options, failOnWarning: true })).toThrow(warning)
-  expect(() => expect(counters).toHold({ ...options, failOnWarning: true })).toThrow(warning)
+  const cause = /overflow is switched on, but was not found\. The model may lack a step.*the sample may be too small/
+  expect(check(counters, options)).toMatchObject({ sample: { isAccepted: false }, gaps: [{ cause: expect.stringMatching(cause) }] })
+  expect(() => assertHolds(counters, options)).toThrow(cause)
+  expect(() => expect(counters).toHold(options)).toThrow('accept: ["known-bug-missed:overflow"]')
+  assertHolds(counters, { ...options, accept: ['known-bug-missed:overflow'], failOnWarning: true })
+  expect(console.warn).toHaveBeenCalledWith(expect.stringContaining('accepted gap: known-bug-missed:overflow'))
 })

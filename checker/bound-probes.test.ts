@@ -36,16 +36,28 @@ const counter = defineModel({
 const probe = (constants: Record<string, number>, more: CheckOptions = {}) => check(counter, { constants, probeBounds: true, ...more })
 
 describe('probeBounds', () => {
-  it('warns of a violation at the next value of a bound, and keeps the verdict and the counts', () => {
-    const { verdict, distinct, generated, violations, warnings } = check(counter, { constants: { bad: 3 } })
-    expect([verdict, warnings]).toEqual(['holds', []])
-    expect(probe({ bad: 3 })).toMatchObject({ verdict, distinct, generated, violations, warnings: ['good is violated with limit=3.'] })
+  it('reports a violation at the next value of a bound, with its trace and its constants', () => {
+    const { verdict, distinct } = check(counter, { constants: { bad: 3 } })
+    const result = probe({ bad: 3 })
+    expect(result).toMatchObject({
+      verdict: 'violated',
+      constants: { limit: 3 },
+      violations: [{ property: 'good', trace: { constants: { limit: 3 } } }],
+      beyondBounds: { constants: { limit: 3 }, within: { verdict, distinct } },
+    })
+    expect(verdict).toBe('holds')
+    expect(check(counter, result.beyondBounds?.options).violations[0]?.trace).toEqual(result.violations[0]?.trace)
+  })
+
+  it('raises no bound that the user has set, by itself or with a preset', () => {
+    expect(probe({ bad: 3, limit: 2 })).toMatchObject({ verdict: 'holds', gaps: [] })
+    expect(probe({ bad: 10 }, { preset: 'large' })).toMatchObject({ verdict: 'holds', gaps: [] })
   })
 
   it('finds a deep violation outside the boundary by walks, with options that reproduce it', { tags: 'slow' }, () => {
     const constants = { limit: 60, ceiling: 1, bad: 40, coins: 1 }
-    const { warnings, probes } = probe(constants)
-    expect(warnings).toEqual(['good is violated outside the boundary.'])
+    const { verdict, gaps, probes } = probe(constants)
+    expect([verdict, gaps]).toMatchObject(['inconclusive', [{ name: 'outside-boundary:good' }]])
     expect(probes).toEqual([{ raised: null, property: 'good', options: { boundary: false, strategy: 'swarm' } }])
     expect(check(counter, { constants, ...probes?.[0]?.options }).violations[0]?.trace).toMatchObject({ boundary: false })
   })
@@ -62,20 +74,19 @@ describe('probeBounds', () => {
     const model = defineModel({
       name: 'spare',
       about: '',
-      constants: { limit: { default: 2, max: 60, isBound: true }, unused: { default: 1, isBound: true } },
+      constants: { limit: { default: 2, isBound: true }, unused: { default: 1, isBound: true } },
       scope: (c) => `${c.unused} crashes`,
       state: () => ({ n: 0 }),
       actions: (on, c) => ({ count: on.action({ when: (s) => s.n < c.limit, then: (s) => void s.n++ }) }),
       properties: (on) => ({ small: on.always((s) => s.n < 99) }),
     })
-    const describeCoverage = (limit: number) => describeProbeCoverage(check(model, { constants: { limit }, probeBounds: true }))
-    expect(describeCoverage(2)).toMatch(/^also holds with limit=3; no violation in .* with limit=6$/)
-    expect(describeCoverage(60)).toBeNull()
+    const describeCoverage = (constants = {}) => describeProbeCoverage(check(model, { constants, probeBounds: true }))
+    expect(describeCoverage()).toMatch(/^also holds with limit=3; no violation in .* with limit=6$/)
+    expect(describeCoverage({ limit: 2 })).toBeNull()
   })
 
   it('finds a violation far beyond a bound by walks', () => {
-    const { warnings, probeWalks } = probe({ bad: 6 })
-    expect([warnings, probeWalks]).toEqual([['good is violated with limit=6.'], undefined])
+    expect(probe({ bad: 6 })).toMatchObject({ verdict: 'violated', strategy: 'swarm', beyondBounds: { constants: { limit: 6 } } })
   })
 
   it('finishes the cheapest bound although others precede it, and marks those as unfinished', { tags: 'slow' }, () => {
@@ -100,8 +111,11 @@ describe('probeBounds', () => {
     expect(probes.map(({ isComplete }) => isComplete)).toEqual([false, false, false, false, true])
   })
 
-  it('warns of a failed assertion beyond a bound', () => {
-    expect(probe({ fatal: 3 })).toMatchObject({ verdict: 'holds', warnings: ['The model fails with an error with limit=3.'] })
+  it('has a gap if an assertion fails beyond a bound', () => {
+    expect(probe({ fatal: 3 })).toMatchObject({
+      verdict: 'inconclusive',
+      gaps: [{ name: 'error-beyond-bounds', cause: 'The model fails with an error with limit=3.' }],
+    })
   })
 
   it.each([{ invalid: 3 }, { limit: 60 }])('does not claim to have tried a value that the model rejects: %o', (constants) => {
@@ -132,9 +146,17 @@ describe('probeBounds', () => {
     )
   })
 
-  it('warns if the time limit stops it', () => {
+  it('says so if the time limit that the user has set stops it', () => {
     const result = probe({ limit: 60, ceiling: 1, coins: 1 }, withSettings({ clock: createSteppingClock(1) }, { timeMs: 300 }))
-    expect(result).toMatchObject({ verdict: 'holds', warnings: ['The search beyond the bounds stopped at the time limit.'] })
+    expect(result).toMatchObject({ verdict: 'holds', untested: ['The search beyond the bounds stopped at the time limit.'] })
+  })
+
+  it('has a gap if it is interrupted', () => {
+    const controller = new AbortController()
+    const run = explore(counter, { probeBounds: true, signal: controller.signal })
+    let step = run.next()
+    for (; !step.done; step = run.next()) if (step.value.isProbing) controller.abort()
+    expect(step.value).toMatchObject({ verdict: 'inconclusive', gaps: [{ name: 'unfinished-probes' }] })
   })
 
   it('warns that it has no effect on random walks', () => {
@@ -223,8 +245,13 @@ describe('the constants of known bugs', () => {
 
   it('expose another mistake, with options that reproduce it', () => {
     const model = define({ skips })
-    const { verdict, distinct, warnings, scopeProbes } = run(model)
-    expect([verdict, distinct, warnings]).toEqual(['holds', 3, ['good is violated with limit=30.']])
+    const { verdict, distinct, gaps, scopeProbes } = run(model)
+    expect([verdict, distinct, gaps]).toMatchObject([
+      'inconclusive',
+      3,
+      [{ name: 'other-design:good', cause: 'good is violated with limit=30.' }],
+    ])
+    expect(run(define({ skips }, design))).toMatchObject({ verdict: 'violated', beyondBounds: { constants: { limit: 30 } } })
     expect(check(model, scopeProbes?.[0]?.options).verdict).toBe('violated')
   })
 
@@ -234,8 +261,8 @@ describe('the constants of known bugs', () => {
     expect(scopeProbes).toEqual([{ bugs: ['skips', 'twin'], constants: { limit: 9 }, isComplete: true }])
   })
 
-  it('cause no warning if they are the bug', () => {
-    expect(run(define({ 'too-far': skips })).warnings).toEqual([])
+  it('cause no gap if they are the bug', () => {
+    expect(run(define({ 'too-far': skips })).gaps).toEqual([])
   })
 
   it.each<[string, CheckOptions, number]>([
@@ -250,7 +277,7 @@ describe('the constants of known bugs', () => {
 
   it('do not apply to a question about another design', () => {
     const model = define({ skips: { ...skips, constants: { limit: 30, stride: 2 } } }, design)
-    expect([run(model).warnings.length, run(model, { properties: ['good'] }).warnings.length]).toEqual([1, 0])
+    expect([run(model).gaps.length, run(model, { properties: ['good'] }).gaps.length]).toEqual([1, 0])
   })
 
   it('do not take processes from a check that sets a constant', () => {

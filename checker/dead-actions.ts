@@ -1,6 +1,7 @@
 /**
  * Finds the actions of a passing model that never run. An invariant also holds if nothing happens, so they are gaps, unless a `sometimes` or
- * a liveness property shows that the model works. An action that the constants switch off is part of the scope instead.
+ * a liveness property shows that the model works. An action that the constants switch off is part of the scope instead, as is
+ * a step that only a known bug adds.
  */
 import { pick } from '../core/collections.ts'
 import { createGap, type Gap } from '../core/gaps.ts'
@@ -27,11 +28,17 @@ export function findDeadActions(instance: Program, options: CheckOptions, { acti
   const ordinary = instance.actions.filter((action) => classifyAction(action) === 'ordinary')
   const isIdle = instance.actions.every((action) => isDead(action) || ineffective.includes(action.name))
   let dead = isIdle ? ordinary : ordinary.filter((action) => isDead(action) && !isSwitchedOff(action))
-  for (const constants of isIdle ? [] : listLargerScopes(instance, options))
+  const dropRunning = (suspects: readonly ProgramAction[], changes: CheckOptions): void => {
     for (const strategy of ['bfs', 'swarm'] as const) {
-      const counts = dead.length === 0 ? {} : countActions(instance, { ...options, constants, strategy })
-      dead = dead.filter(({ name }) => !counts[name]?.taken)
+      const counts = dead.some((action) => suspects.includes(action)) ? countActions(instance, { ...options, ...changes, strategy }) : {}
+      dead = dead.filter((action) => !(suspects.includes(action) && counts[action.name]?.taken))
     }
+  }
+  for (const constants of isIdle ? [] : listLargerScopes(instance, options)) dropRunning(dead, { constants })
+  // A fix may jump over a step that its bug needs. If the process never gets any further, the fix may as well have stopped all work.
+  const isJumpedOver = (step: ProgramAction): boolean =>
+    step.stepOf !== undefined && ordinary.slice(ordinary.indexOf(step)).some((later) => later.stepOf === step.stepOf && !isDead(later))
+  for (const bug of Object.keys(instance.model.bugs)) dropRunning(dead.filter(isJumpedOver), { bugs: [...instance.bugs, bug] })
   return dead.map((action) => {
     const fate = !isDead(action)
       ? 'never changes the state'

@@ -24,22 +24,21 @@ const counter = defineModel({
   }),
 })
 
-it('warns if a check passes with a known bug, and points to scenarios', () => {
+it('is inconclusive if it misses a known bug, and points to scenarios', () => {
   expect(check(counter, { bugs: ['plain'] })).toMatchObject({
-    verdict: 'holds',
-    warnings: [expect.stringMatching(/^The known bug plain is switched on, but was not found\..*test-scenarios\.md/)],
+    verdict: 'inconclusive',
+    gaps: [{ name: 'known-bug-missed:plain', remedy: expect.stringContaining('test-scenarios.md') }],
   })
-  expect(() => check(counter, { bugs: ['plain'], failOnWarning: true })).toThrow('was not found')
 })
 
 it('names the constants that the missed bug declares', () => {
-  expect(check(counter, { bugs: ['declared'], constants: { steps: 2 } }).obstacles).toEqual([
-    { warning: expect.stringMatching(/It declares steps=3\..*test-scenarios\.md/), constants: { steps: 3 } },
+  expect(check(counter, { bugs: ['declared'], constants: { steps: 2 } }).gaps).toMatchObject([
+    { remedy: expect.stringContaining('steps=3'), options: { constants: { steps: 3 } } },
   ])
 })
 
-it('warns only once if the search beyond the bounds finds the bug', () => {
-  expect(check(counter, { bugs: ['plain'], probeBounds: true }).warnings).toEqual([expect.stringContaining('isSmall is violated')])
+it('has no gap if the search beyond the bounds finds the bug', () => {
+  expect(check(counter, { bugs: ['plain'], probeBounds: true })).toMatchObject({ verdict: 'violated', gaps: [] })
 })
 
 it.each([
@@ -47,6 +46,6 @@ it.each([
   ['the bug is found', { bugs: ['declared'] }],
   ['the property that the bug violates is not checked', { bugs: ['declared'], properties: ['isNatural'] }],
   ['a limit ends the search', { bugs: ['plain'], maxStates: 1 }],
-])('does not warn of a missed bug if %s', (_, options) => {
-  expect(check(counter, options).warnings).toEqual([])
+])('has not missed a bug if %s', (_, options) => {
+  expect(check(counter, options).gaps).toEqual([])
 })

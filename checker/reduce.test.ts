@@ -99,7 +99,12 @@ describe('reduce', () => {
 
   it('combines with obsolete messages', () => {
     const model = createElection({ net: { drops: 1, obsolete: (s: { isDecided: boolean }) => s.isDecided } })
-    expect(check(model, { reduce: true })).toMatchObject({ verdict: 'holds', distinct: 15, reduce: { status: 'applied' }, warnings: [] })
+    expect(check(model, { reduce: true, accept: ['dead-action:ignore'] })).toMatchObject({
+      verdict: 'holds',
+      distinct: 15,
+      reduce: { status: 'applied' },
+      warnings: [],
+    })
   })
 
   it('gives the same result on several threads', { tags: 'slow' }, () => {
@@ -122,8 +127,8 @@ describe('reduce', () => {
 
   it('claims nothing beyond a bound if the model reads the network only there', () => {
     const model = createElection({ voters: 2, invariant: readsLate, spec: { reduceByDefault: true } })
-    const { reduce, probes = [] } = check(model, { probeBounds: true })
-    expect(reduce).toEqual({ status: 'applied' })
+    const { beyondBounds, probes = [] } = check(model, { probeBounds: true })
+    expect(beyondBounds?.within.reduce).toEqual({ status: 'applied' })
     expect(probes.map(({ isComplete }) => isComplete === true)).toEqual([false])
   })
 })

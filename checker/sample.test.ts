@@ -126,9 +126,9 @@ it('a search that finishes within the budget has its usual result', () => {
       ),
     }),
   })
-  const { properties, summary } = check(toggle)
+  const { verdict, properties, summary } = check(toggle)
   const result = sample({}, toggle)
-  expect([result.verdict, result.properties, result.summary, result.sample]).toEqual(['holds', properties, summary, undefined])
+  expect([result.verdict, result.properties, result.summary, result.sample]).toEqual([verdict, properties, summary, undefined])
 })
 
 it('failOnWarning applies to an accepted sample', () => {

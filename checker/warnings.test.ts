@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import { findCoverageWarnings } from './coverage.ts'
 import { type CheckOptions, type CheckResult, cell, cells, check, checkTable, defineModel, ids, type Model, program } from './index.ts'
 import { explainWorkerShortage, findIneffectiveOptions } from './option-warnings.ts'
 import { planSearch } from './plan.ts'
@@ -91,19 +90,13 @@ describe('coverage', () => {
       ...(isDone && { done: () => true }),
     })
 
-  it('a model without properties keeps its verdict and warns', () => {
-    expect(check(counter(false))).toMatchObject({ verdict: 'inconclusive', warnings: [expect.stringContaining('nothing was checked.')] })
-    expect(check(counter(true))).toMatchObject({ verdict: 'holds', warnings: [expect.stringContaining('except for deadlock')] })
+  it('a model without properties is inconclusive, unless it is checked for deadlock', () => {
+    expect(check(counter(false))).toMatchObject({ verdict: 'inconclusive', gaps: [{ name: 'no-properties' }] })
+    expect(check(counter(true))).toMatchObject({ verdict: 'holds', untested: [expect.stringContaining('except for deadlock')] })
   })
 
-  it('a field that looks misspelt warns', () => {
-    const misspelt = ['node[1] has no "trem"; did you mean "term"?']
-    expect(findCoverageWarnings({ ...check(model), unasked: [], misspelt }, false)).toEqual([`A field may be misspelt: ${misspelt[0]}`])
-  })
-
-  it('a vacuous property warns in a check and in a table', () => {
-    const warnings = ['Property vacuous holds vacuously: no state satisfies its first condition.']
-    expect(check(model)).toMatchObject({ unasked: ['vacuous'], warnings })
-    expect(checkTable(model, 'vacuity')).toMatchObject({ verdict: 'holds', warnings })
+  it('a vacuous property is a gap in a check, but not in a table', () => {
+    expect(check(model)).toMatchObject({ verdict: 'inconclusive', unasked: ['vacuous'], gaps: [{ name: 'vacuous-property:vacuous' }] })
+    expect(checkTable(model, 'vacuity')).toMatchObject({ verdict: 'holds', gaps: [] })
   })
 })

@@ -39,7 +39,7 @@ const kinds = {
   'dead-action': {
     of: 'Models',
     subject: 'ACTION',
-    when: 'an action never runs, and no `sometimes` or liveness property shows that the model works',
+    when: 'an action never runs, although no constant switches it off, and no `sometimes` or liveness property shows that the model works',
     remedy: 'Correct the model, or add a `sometimes` property that describes its useful work.',
     isVacuity: true,
   },
@@ -135,6 +135,12 @@ const kinds = {
     of: 'TLA+ specifications',
     when: 'a specification with variables has no configuration, so none of its properties is checked',
     remedy: 'Create the configuration, with an INVARIANT or a PROPERTY.',
+  },
+  'initial-states-only': {
+    of: 'TLA+ specifications',
+    subject: 'PROPERTY',
+    when: 'a PROPERTY is a state predicate, which only the initial states must satisfy, and its name does not contain `Init`',
+    remedy: 'List it under INVARIANT to check it in all states.',
   },
   'stale-translation': {
     of: 'TLA+ specifications',

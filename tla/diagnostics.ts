@@ -1,6 +1,8 @@
-/** Collects the warnings about a specification, and the limits of what its check covers. */
+/** Collects the caveats about a specification. */
+
 import { CaveatLog, type Caveats } from '../core/caveats.ts'
 import { UserError } from '../core/errors.ts'
+import type { Gap } from '../core/gaps.ts'
 import { placeText } from './syntax/tokens.ts'
 import type { SourcePlace } from './syntax/tree.ts'
 
@@ -20,6 +22,10 @@ export class Diagnostics {
     this.#log.addWarning(`${locate(place, message)}.`)
   }
 
+  addGap(gap: Gap): void {
+    this.#log.addGap(gap)
+  }
+
   /** Like `warn`, for cases that the specification itself leaves out of the check. */
   limitScope(place: SourcePlace, message: string): void {
     this.#log.addUntested(`${locate(place, message)}.`)
@@ -35,9 +41,9 @@ export class Diagnostics {
   }
 
   get caveats(): Caveats {
-    const { warnings, untested } = this.#log.list()
+    const { warnings, ...others } = this.#log.list()
     const rest = warnings.length > warningsMax ? [`The specification has ${warnings.length - warningsMax} more warnings.`] : []
-    return { warnings: [...warnings.slice(0, warningsMax), ...rest], untested }
+    return { warnings: [...warnings.slice(0, warningsMax), ...rest], ...others }
   }
 }
 

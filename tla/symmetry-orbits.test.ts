@@ -64,10 +64,10 @@ describe('a CHOOSE that breaks a tie', () => {
     expect(result.warnings.join()).toMatch(new RegExp(`${culprit} behaves differently .*--trust-symmetry`))
   })
 
-  it('is not verified with trustSymmetry, and the result warns of that', () => {
-    const { symmetry, warnings } = check(load('NEXT Biased SYMMETRY All', true))
+  it('is not verified with trustSymmetry, and the result says so', () => {
+    const { symmetry, untested } = check(load('NEXT Biased SYMMETRY All', true))
     expect(symmetry).not.toBeNull()
-    expect(warnings).toContainEqual(expect.stringContaining('trusted without verification'))
+    expect(untested).toContainEqual(expect.stringContaining('--trust-symmetry'))
   })
 })
 

@@ -139,20 +139,24 @@ describe('EXCEPT', () => {
     ).warnings.filter((warning) => warning.includes('EXCEPT'))
 
   it.each([
-    ['!.trys', 'the record has no field trys'],
+    ['!.deadline', 'the record has no field deadline'],
     ['!.tries[3]', "3 is outside the function's domain"],
   ])('warns once, with the location, that %s does not exist', (update, reason) => {
     expect(warningsOf(update)).toEqual([expect.stringMatching(new RegExp(`^Test.tla:5:\\d+: EXCEPT has no effect, because ${reason}`))])
   })
 
+  it('rejects a misspelt field', () => {
+    expect(() => warningsOf('!.trys')).toThrow(/Test.tla:5:\d+: .* no field trys; did you mean "tries"/)
+  })
+
   it('warns about a step that only another thread evaluated', () => {
     const load = (): Model =>
-      specification("VARIABLE job\nInit == job = [tries |-> 0]\nNext == job' = [job EXCEPT !.trys = 1]", 'INIT Init NEXT Next')
+      specification("VARIABLE job\nInit == job = [tries |-> 0]\nNext == job' = [job EXCEPT !.deadline = 1]", 'INIT Init NEXT Next')
     const options = { strategy: 'random', walks: 1, maxDepth: 2, checkPurity: false } as const
     const blocks = [0]
     const batches = finish(runWalkBatches(load(), options, { next: () => blocks.pop() ?? null, end: () => {} }))
     expect(check(load(), { ...options, walked: { threads: [batches], ms: 0 } }).warnings).toContainEqual(
-      expect.stringContaining('no field trys'),
+      expect.stringContaining('no field deadline'),
     )
   })
 

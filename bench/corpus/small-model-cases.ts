@@ -36,8 +36,8 @@ async function checkSource(source: string, flags: readonly string[] = []): Promi
 }
 
 async function requirePass(source: string): Promise<void> {
-  const { verdict, warnings } = await checkSource(source)
-  if (verdict !== 'holds' || warnings.length > 0) throw new Error(`${verdict}: ${warnings.join(' ')}`)
+  const { verdict, warnings, summary } = await checkSource(source)
+  if (verdict !== 'holds' || warnings.length > 0) throw new Error(summary)
 }
 
 /** The bug of each model in subjects/designs. */
@@ -55,6 +55,18 @@ const designBugs = {
   'outbox-gap': 'position-only',
   'stale-slot': 'limit-retries',
   'token-fork': 'blind-revoke',
+  'blob-dedup': 'silent-dedup',
+  'claim-token': 'owner-by-name',
+  'half-open': 'no-probe-timeout',
+  'job-wakeup': 'other-mutex',
+  'nested-pool': 'second-connection',
+  'offset-watermark': 'store-own-offset',
+  'outbox-replay': 'key-stays-local',
+  'read-index': 'no-quorum-check',
+  'record-merge': 'blind-write',
+  'stale-gossip': 'trust-old-ping',
+  'stats-cache': 'keep-flight',
+  'tombstone-gc': 'purge-by-age',
 }
 
 export const designCases: readonly CorpusCase[] = Object.entries(designBugs).map(([name, bug]) => {
@@ -73,8 +85,8 @@ export const editedModelCases: readonly CorpusCase[] = Object.entries(mistakes).
   return list.map(([name, correct, wrong]): CorpusCase => {
     const findBug = async (): Promise<number | null> => {
       if (!readSource().includes(correct)) throw new Error(`the model no longer contains ${correct}`)
-      const { verdict, warnings, generated } = await checkSource(readSource().replace(correct, wrong))
-      return verdict === 'violated' || warnings.some((warning) => warning.includes(' is violated ')) ? generated : null
+      const { verdict, gaps, generated } = await checkSource(readSource().replace(correct, wrong))
+      return verdict === 'violated' || gaps.some(({ name }) => /^(other-design|outside-boundary):/.test(name)) ? generated : null
     }
     return { subject: `edited ${protocol}: ${name}`, entryPoint: 'check', variation: unvaried, isQuick: false, findBug, passFix }
   })

@@ -98,7 +98,12 @@ describe('an effect that chooses', () => {
       }),
       properties: (on) => ({ zero: on.always((s) => s.n === 0) }),
     })
-    expect(check(none)).toMatchObject({ verdict: 'holds', distinct: 1, terminal: 1, actions: { pick: { taken: 0, enabled: 0 } } })
+    expect(check(none, { accept: ['dead-action:pick'] })).toMatchObject({
+      verdict: 'holds',
+      distinct: 1,
+      terminal: 1,
+      actions: { pick: { taken: 0, enabled: 0 } },
+    })
   })
 })
 

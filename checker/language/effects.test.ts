@@ -31,7 +31,7 @@ function model(then: Effect): Model {
 
 const outcomes = (made: Model): string[] =>
   [
-    () => check(made).verdict,
+    () => String(check(made).properties.p?.verdict),
     () => {
       const run = simulation(program(made))
       run.transitions(run.initialStates()[0] ?? [])

@@ -126,7 +126,7 @@ describe('processes', () => {
 
   it('deadlock at their first step unless it is idle', () => {
     const decide = (options: ProcessOptions) =>
-      checkSteps({ lock: () => waitUntil(false) }, () => ({ p: processes(1, {}, options) })).verdict
+      checkSteps({ lock: () => waitUntil(false) }, () => ({ p: processes(1, {}, options) })).properties.noDeadlock?.verdict
     expect([decide({ respawns: true }), decide({ idle: 'lock' })]).toEqual(['violated', 'holds'])
   })
 
@@ -228,7 +228,7 @@ describe('processes', () => {
     else expect(check(model).verdict).toBe('holds')
   })
 
-  it('warn of a comparison with a misspelt label', () => {
+  it('reject a comparison with a misspelt label', () => {
     const model = defineModel({
       name: 'typo',
       about: '',
@@ -239,7 +239,7 @@ describe('processes', () => {
       }),
       properties: (on) => ({ any: on.always(() => true) }),
     })
-    expect(check(model).warnings).toEqual(['The model compares `at` with "scann", which is no label. Did you mean "scan"?'])
+    expect(() => check(model)).toThrow('compares `at` with "scann", which is no label; did you mean "scan"?')
   })
 
   it.each<[string, unknown, string]>([
@@ -297,7 +297,7 @@ describe('processes', () => {
         crashes: on.sometimes((s) => s.p[0].at === 'crashed'),
       }),
     })
-    expect(() => check(model)).toThrow('"nowhere"')
+    expect(() => check(model)).toThrow('"wiat"')
   })
 
   it('leave the type of a generic layout alone, even if the name of an action has a dot', () => {
@@ -313,6 +313,6 @@ describe('processes', () => {
       () => ({ n: 0 }),
       (s) => s.n === 0,
     )
-    expect(check(model).verdict).toBe('holds')
+    expect(check(model).properties.holds?.verdict).toBe('holds')
   })
 })

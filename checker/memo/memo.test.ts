@@ -443,6 +443,7 @@ describe('identity', () => {
       state: () => ({ v: cell(new Array<{ x: number }>(count).fill(same)) }),
       actions: () => ({}),
       properties: (on) => ({ p: on.always((s) => s.v.every(({ x }) => x === 1) && s.v[0] !== s.v[1]) }),
+      valueSemantics: true,
     })
     expect(check(model).verdict).toBe('holds')
   })

@@ -126,10 +126,8 @@ describe('a network with obsolete messages', () => {
     ).toThrow(/changes term/)
   })
 
-  it('warns if a property inspects the messages in flight', () => {
-    expect(check(defineTerms(isOld), { constants: { inspects: true } }).warnings).toEqual([
-      expect.stringContaining('reads net.pending or net.size'),
-    ])
+  it('has a gap if a property inspects the messages in flight', () => {
+    expect(check(defineTerms(isOld), { constants: { inspects: true } }).gaps).toMatchObject([{ name: 'obsolete-messages:net' }])
   })
 
   it('passes real objects to the predicate of a model with plain fields', () => {

@@ -36,11 +36,11 @@ function createModel<M>(messages: readonly M[], when: (s: View, to: number, mess
   })
 }
 
-const warningOf = (kind: string): string =>
-  `No handler of net ever accepts a message ${kind}, although one is sent. Add an \`on.receive\` for it.`
+const describeUnhandled = (kind: string): string => `No handler of net ever accepts a message ${kind}, although one is sent.`
 const phases = ['prepare', 'commit', 'rollback']
 const acceptsTwo = (_s: View, _to: number, message: string): boolean => message === 'prepare' || message === 'commit'
-const ofRollback = [warningOf('"rollback"')]
+const listCauses = ({ gaps }: CheckResult) => gaps.flatMap(({ name, cause }) => (name.startsWith('unhandled-message:') ? cause : []))
+const ofRollback = [describeUnhandled('"rollback"')]
 
 class Ping {
   round = 1
@@ -72,7 +72,7 @@ describe('a complete search warns of a kind of message that no handler accepts',
     ['of class Pong', createModel([new Ping(), new Pong()], (_s, _to, m) => m instanceof Ping)],
     ['with the fields { ack }', createModel<object>([{ write: 1 }, { ack: 1 }], (_s, _to, m) => 'write' in m)],
   ])('and describes it as a message %s', (kind, model) => {
-    expect(check(model).warnings).toEqual([warningOf(kind)])
+    expect(listCauses(check(model))).toEqual([describeUnhandled(kind)])
   })
 
   it.each<[string, Variation, CheckOptions]>([
@@ -86,20 +86,20 @@ describe('a complete search warns of a kind of message that no handler accepts',
     ['the boundary reads the size of the network', { spec: { boundary: (s: View) => s.net.size < 3 } }, {}],
     ['a property reads the messages to another node', { invariant: (s) => s.net.pending(0).length === 0 }, {}],
   ])('if %s', (_, variation, options) => {
-    expect(check(createModel(phases, acceptsTwo, variation), options).warnings).toEqual(ofRollback)
+    expect(listCauses(check(createModel(phases, acceptsTwo, variation), options))).toEqual(ofRollback)
   })
 
   it('but not of the messages that wait behind it in a channel', () => {
-    expect(check(createModel(phases.toReversed(), acceptsTwo, { net: { order: 'fifo' } })).warnings).toEqual(ofRollback)
+    expect(listCauses(check(createModel(phases.toReversed(), acceptsTwo, { net: { order: 'fifo' } })))).toEqual(ofRollback)
   })
 
   it('but not of the messages that were accepted before a resume', () => {
     const model = createModel(phases, (_s, _to, message) => !message.startsWith('r'))
-    expect(checkWithResumes(model, { checkPurity: false }, [100]).warnings).toEqual(ofRollback)
+    expect(listCauses(checkWithResumes(model, { checkPurity: false }, [100]))).toEqual(ofRollback)
   })
 })
 
-describe('there is no warning of an unaccepted message', () => {
+describe('there is no gap for an unaccepted message', () => {
   const readsReplies: Variation = { invariant: (s) => s.net.pending(1).length < 4 }
   const terms = [1, 0].map((term) => ({ kind: 'vote', term, value: `v${term}` }))
 
@@ -114,11 +114,11 @@ describe('there is no warning of an unaccepted message', () => {
     ['a partition only delays it', createModel(phases.slice(0, 2), acceptsTwo, { net: { partitions: 1 } }), {}],
     ['the search is incomplete', createModel(phases.toReversed(), acceptsTwo), { maxStates: 3 }],
   ])('if %s', (_, model, options) => {
-    expect(check(model, options).warnings).toEqual([])
+    expect(listCauses(check(model, options))).toEqual([])
   })
 
   it('if the model read it with pending before a resume', () => {
-    expect(checkWithResumes(createModel(phases, acceptsTwo, readsReplies), { checkPurity: false }, [100]).warnings).toEqual([])
+    expect(listCauses(checkWithResumes(createModel(phases, acceptsTwo, readsReplies), { checkPurity: false }, [100]))).toEqual([])
   })
 
   it('if the checkpoint does not record the accepted messages', () => {
@@ -127,6 +127,6 @@ describe('there is no warning of an unaccepted message', () => {
     check(model, { journal })
     const { checkpoint, states } = journal.saved as NonNullable<MemoryJournal['saved']>
     const withoutMessages = { saved: { checkpoint: { ...checkpoint, messages: undefined }, states }, save: () => {} }
-    expect(check(model, { journal: withoutMessages }).warnings).toEqual([])
+    expect(listCauses(check(model, { journal: withoutMessages }))).toEqual([])
   })
 })

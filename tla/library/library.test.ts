@@ -78,11 +78,11 @@ describe('a random sample', () => {
   ])('has the requested size and is reported: %s', (set, states) => {
     const result = fromSample(set)
     expect(result).toMatchObject({ verdict: 'holds', distinct: states })
-    expect(result.warnings.join()).toMatch(/Test.tla:4:\d+: Random\w+ took one fixed sample/)
+    expect(result.untested.join()).toMatch(/Test.tla:4:\d+: Random\w+ took one fixed sample/)
   })
 
   it('is not reported if it omits nothing', () => {
-    expect(fromSample('RandomSubset(5, {1, 2})')).toMatchObject({ verdict: 'holds', distinct: 2, warnings: [] })
+    expect(fromSample('RandomSubset(5, {1, 2})')).toMatchObject({ verdict: 'holds', distinct: 2, untested: [] })
   })
 
   it('depends only on the value of the arguments, unlike in TLC', () => {

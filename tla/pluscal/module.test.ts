@@ -1,6 +1,7 @@
 import { basename, join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import type { CheckResult } from '../../checker/index.ts'
+import { formatCaveats } from '../../core/caveats.ts'
 import { specificationFiles } from '../files.ts'
 import type { TlaOptions } from '../index.ts'
 import { formatModule, withFiles } from '../oracle/testing/tlc.ts'
@@ -19,7 +20,10 @@ function editShop(from: string | RegExp, to: string): string {
   return edited
 }
 
-const warningsOf = ({ warnings }: CheckResult): string => warnings.filter((warning) => warning.includes('PlusCal')).join('\n')
+const listCaveats = (result: CheckResult): string =>
+  formatCaveats(result)
+    .filter((line) => line.includes('PlusCal'))
+    .join('\n')
 
 describe('a file with a translation', { tags: 'slow' }, () => {
   it.each([
@@ -28,9 +32,9 @@ describe('a file with a translation', { tags: 'slow' }, () => {
     ['has another layout and comments', 'n := n + 1;', 'n := (n) (* 2 *)\n+ 1; \\* one'],
     ['has its variables in the order of older translators', /(VARIABLES |<< )pc, stock/g, '$1stock, pc'],
     ['has Terminating inside Next', /Terminating == \/\\ (.*)\n *(.*)\n([\s\S]*)Terminating/, '$3(($1) $2)'],
-  ])('gets no warning if it %s', (_, from, to) => {
+  ])('has no gap if it %s', (_, from, to) => {
     const result = checkShop(editShop(from, to))
-    expect([warningsOf(result), result.distinct]).toEqual(['', shopStates])
+    expect([listCaveats(result), result.distinct]).toEqual(['', shopStates])
   })
 
   it.each([
@@ -47,15 +51,15 @@ describe('a file with a translation', { tags: 'slow' }, () => {
     ['a deleted label modifier', 'Take:+', 'Take:', 'in Spec,'],
     ['an edit of the translation', "isOpen' = FALSE", "isOpen' = TRUE", 'in Start,'],
     ['a syntax error', 'n := n + 1;', 'n := n + 1', 'Shop.tla:21:14: expected ;, found with. The PlusCal algorithm cannot be translated'],
-  ])('gets a warning for %s', (_, from, to, warning) => {
-    expect(warningsOf(checkShop(editShop(from, to)))).toContain(warning)
+  ])('has a gap after %s', (_, from, to, cause) => {
+    expect(checkShop(editShop(from, to)).gaps).toMatchObject([{ name: 'stale-translation:Shop', cause: expect.stringContaining(cause) }])
   })
 
   it('has the translation checked, or with retranslate the algorithm', () => {
     const broken = editShop('2 - 1);', '0);')
-    expect(checkShop(broken).verdict).toBe('holds')
+    expect(checkShop(broken)).toMatchObject({ verdict: 'inconclusive', violations: [] })
     const result = checkShop(broken, { retranslate: true })
-    expect([result.verdict, warningsOf(result)]).toEqual(['violated', ''])
+    expect([result.verdict, listCaveats(result)]).toEqual(['violated', ''])
   })
 })
 
@@ -100,18 +104,18 @@ describe('a file without a translation', () => {
     )
   })
 
-  it('keeps a specification that was written by hand, with a warning', () => {
+  it('keeps a specification that was written by hand, and says so', () => {
     const result = checkBody(`(* --algorithm A { variable x = 0; { x := 1 } } *)\nVARIABLE x\nSpec == x = 0 /\\ [][x' = (x + 1) % 3]_x`)
-    expect([result.distinct, warningsOf(result)]).toEqual([
+    expect([result.distinct, listCaveats(result)]).toEqual([
       3,
       expect.stringContaining('Test.tla:3:4: the PlusCal algorithm is not checked'),
     ])
   })
 
-  it('gets a warning if the option termination has no property in the configuration', () => {
+  it('says so if the option termination has no property in the configuration', () => {
     const body = '(* PlusCal options (-termination) --algorithm A { { skip } } *)'
-    expect(warningsOf(checkBody(body))).toContain('add PROPERTY Termination')
-    expect(warningsOf(checkBody(body, 'PROPERTY Termination'))).toBe('')
+    expect(listCaveats(checkBody(body))).toContain('add PROPERTY Termination')
+    expect(listCaveats(checkBody(body, 'PROPERTY Termination'))).toBe('')
   })
 })
 
@@ -120,12 +124,12 @@ it('a module that only an algorithm instantiates is among the files of the speci
     'Test.tla': formatModule('Test', '(* --algorithm A { define { I == INSTANCE Other } { assert I!One = 1 } } *)'),
     'Other.tla': formatModule('Other', 'One == 1'),
   }
-  expect(checkFiles(files).verdict).toBe('holds')
+  expect(checkFiles(files).properties.Assert?.verdict).toBe('holds')
   expect(withFiles(files, (directory) => specificationFiles(join(directory, 'Test.tla')).map((path) => basename(path)))).toEqual(
     Object.keys(files),
   )
 })
 
 it('retranslate gets a warning if there is no algorithm', () => {
-  expect(warningsOf(checkFiles({ 'Test.tla': formatModule('Test', '') }, { retranslate: true }))).toContain('has no effect')
+  expect(listCaveats(checkFiles({ 'Test.tla': formatModule('Test', '') }, { retranslate: true }))).toContain('has no effect')
 })

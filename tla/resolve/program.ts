@@ -1,7 +1,9 @@
 /** The front end: resolves a module, applies its configuration and checks levels. The compiler sees only the result. */
+import { createGap } from '../../core/gaps.ts'
 import type { Diagnostics } from '../diagnostics.ts'
 import { failure } from '../semantics/code.ts'
 import type { TlcConfiguration } from '../syntax/configuration.ts'
+import { placeText } from '../syntax/tokens.ts'
 import { type Expression, type Module, nameExpression, type SourcePlace } from '../syntax/tree.ts'
 import type { GlobalDefinition } from './declarations.ts'
 import { countArguments } from './expressions.ts'
@@ -92,10 +94,9 @@ function checkFormulaLevels(
     const { place, level } = describe(name)
     if (level === TlaLevel.action) throw failure(place, `PROPERTY ${name} is an action; to check it in every step, write [][${name}]_vars`)
     // An initial predicate, as of a refined specification, is meant for the initial states.
-    if (level === TlaLevel.state && !/init/i.test(name))
-      throw failure(
-        place,
-        `PROPERTY ${name} is a state predicate, which only the initial states must satisfy; use INVARIANT to check it in all states, or else put Init into its name`,
-      )
+    if (level === TlaLevel.state && !/init/i.test(name)) {
+      const cause = `${placeText(place)}: PROPERTY ${name} is a state predicate, so it is checked in the initial states only.`
+      diagnostics.addGap(createGap('initial-states-only', { subject: name, cause }))
+    }
   }
 }

@@ -162,10 +162,10 @@ Init == n = 0`
     accepts('a ++ b == 0\nASSUME 1 ++ 2 = 3', 'CONSTANT ++ <- +')
   })
 
-  it('of an undeclared name produce a warning', () => {
-    expect(run('Most == 1\nASSUME Most = 1', 'CONSTANTS Mots = 2 a = a').warnings).toEqual([
-      expect.stringMatching(/^Test.cfg:1:11: Mots is not declared.*Most/),
-    ])
+  it('of an undeclared name produce a warning, or an error if it resembles a definition', () => {
+    const body = 'Most == 1\nASSUME Most = 1'
+    expect(run(body, 'CONSTANTS Replicas = 2 a = a').warnings).toEqual([expect.stringMatching(/^Test.cfg:1:11: Replicas is not declared/)])
+    expect(() => run(body, 'CONSTANTS Mots = 2')).toThrow(/Test.cfg:1:11: Mots is not declared.*"Most"/)
   })
 })
 
@@ -183,7 +183,11 @@ ASSUME Both(W!Inside)`)
   })
 })
 
-it('warns that a state predicate as a PROPERTY is checked only initially', () => {
-  const result = run("VARIABLE x\nInit == x = 0\nNext == x' = 1\nZero == x = 0", 'INIT Init NEXT Next PROPERTY Zero')
-  expect(result).toMatchObject({ verdict: 'holds', warnings: [expect.stringContaining('initial states only')] })
+it('has a gap for a state predicate as a PROPERTY, unless it is an initial predicate', () => {
+  const body = "VARIABLE x\nInit == x = 0\nNext == x' = 1\nZero == x = 0\nOtherInit == x < 1"
+  expect(run(body, 'INIT Init NEXT Next PROPERTY Zero')).toMatchObject({
+    verdict: 'inconclusive',
+    gaps: [{ name: 'initial-states-only:Zero' }],
+  })
+  expect(run(body, 'INIT Init NEXT Next PROPERTY OtherInit')).toMatchObject({ verdict: 'holds', warnings: [] })
 })

@@ -42,9 +42,9 @@ describe('a message in a quantifier', () => {
     expect(() => check(compileModel({ property }))).toThrow(/model.js:5:\d+: the callback of `every` .*everyOf/)
   })
 
-  it('is a warning if it is a single word that could be data', () => {
+  it('is a gap if it is a single word that could be data', () => {
     const property = "[9].map((max) => s.n < max || 'overdrawn').every(Boolean)"
-    expect(check(compileModel({ property })).warnings).toEqual([expect.stringContaining('everyOf')])
+    expect(check(compileModel({ property })).gaps).toMatchObject([{ name: 'string-as-condition:overdrawn' }])
   })
 
   it.each(["['Ann Lee'].some((_, i, names) => names[i])", "[new Map([[0, 'Ann Lee']])].some((names) => names.get(0))"])(
@@ -82,10 +82,10 @@ describe('the clock and random numbers', () => {
     expect(check(compileModel({ state: 'Date.now()', effect: 'Math.random()' }), { checkPurity: false }).verdict).toBe('holds')
   })
 
-  it('only warns if a library reads the clock', () => {
+  it('lists it as untested if a library reads the clock', () => {
     expect(check(compileModel({ effect: 'stamp()' }))).toMatchObject({
       verdict: 'holds',
-      warnings: [expect.stringMatching(/model.js:4:\d+: a library calls Date.now\(\)/)],
+      untested: [expect.stringMatching(/model.js:4:\d+: a library calls Date.now\(\)/)],
     })
   })
 

@@ -20,6 +20,8 @@ interface ReturnedString {
   readonly site: { readonly prefix: string; readonly quantifier: string } | null
   /** Whether the string has spaces, or another element gave `true`. Otherwise it may also be data that the model has computed. */
   readonly looksLikeMessage: boolean
+  /** Whether the string was an element of the list. */
+  readonly isPassedOn: boolean
 }
 
 /** The findings of one check. */
@@ -71,8 +73,8 @@ export function listMistakes(): Caveats {
  */
 export function reviewReturnedStrings(gaps: readonly Gap[], stored: readonly unknown[], isComplete: boolean): readonly Gap[] {
   const isOfString = (gap: Gap): boolean => getGapKind(gap) === 'string-as-condition'
-  const own = [...(log?.strings ?? [])].flatMap(([text, { site, looksLikeMessage }]) => {
-    if (site === null || stored.includes(text)) return []
+  const own = [...(log?.strings ?? [])].flatMap(([text, { site, looksLikeMessage, isPassedOn }]) => {
+    if (site === null || stored.includes(text) || (isPassedOn && !looksLikeMessage && !log?.hasPassedOnTrue)) return []
     if (isComplete && looksLikeMessage) throw badModel(site.prefix + describeMessage(site.quantifier, text))
     return toStringGap(site, text)
   })
@@ -232,7 +234,7 @@ function noteString(quantifier: string, source: string, text: string, isPassedOn
   const caller = modelCallSite(error)
   const site = caller?.isThroughLibrary ? null : { prefix: caller === null ? '' : `${caller.location}: `, quantifier }
   if (isSpelledOut && site !== null) rethrow(error)
-  log.strings.set(text, { site, looksLikeMessage })
+  log.strings.set(text, { site, looksLikeMessage, isPassedOn })
   if (site !== null && looksLikeMessage) log.caveats.addGap(toStringGap(site, text))
 }
 

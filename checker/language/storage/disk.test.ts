@@ -34,7 +34,7 @@ function collectCrashes(options: Options, steps: readonly Step[], recover: Step 
     }),
   })
   // The property has a side effect, so it must run in every state.
-  expect(check(model, { memoize: false, checkPurity: false })).toMatchObject({ verdict: 'holds', warnings: [] })
+  expect(check(model, { memoize: false, checkPurity: false })).toMatchObject({ limit: null, violations: [], warnings: [] })
   return [...seen].sort()
 }
 
@@ -243,8 +243,8 @@ describe('one disk per node', () => {
     expect(reduced.distinct).toBeLessThan(distinct * 0.6)
   })
 
-  it('warns if the disks never crash', () => {
-    expect(check(voting, { constants: { crashes: 0 } }).warnings).toEqual([expect.stringContaining('"disk" never crashes')])
+  it('says so if the disks never crash', () => {
+    expect(check(voting, { constants: { crashes: 0 } }).untested).toEqual([expect.stringContaining('"disk" never crashes')])
   })
 })
 
