@@ -96,7 +96,6 @@ describe('counterpoint check', () => {
                                   steps)
 
       288 distinct states, up to 10 steps, <time>
-      also holds with resourceManagers=4
 
       reproduce: counterpoint check two-phase-commit --set resourceManagers=3
       "

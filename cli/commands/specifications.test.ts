@@ -173,11 +173,12 @@ describe('a specification without a .cfg file', () => {
     ['SPECIFICATION Spec', counter],
     ['INIT Init and NEXT Next', counter.replace('Spec ==', 'Other ==')],
     ['SPECIFICATION Spec', 'EXTENDS Base'],
-  ])('is checked with %s, and a warning that no invariant was checked', async (behaviour, body) => {
+  ])('is checked with %s, and has a gap, because no invariant was checked', async (behaviour, body) => {
     writeModule('Base', counter)
     expect(await checkAsJson(writeModule('Bare', body))).toMatchObject({
       distinct: 4,
-      warnings: expect.arrayContaining([expect.stringMatching(new RegExp(`Bare.cfg.*${behaviour}.*no invariant`))]),
+      verdict: 'inconclusive',
+      gaps: [{ name: 'no-configuration', cause: expect.stringMatching(new RegExp(`Bare.cfg.*${behaviour}.*no invariant`)) }],
     })
   })
 

@@ -21,7 +21,7 @@ it('check offers --retranslate and translate for an edited algorithm, and both f
   const path = writeShop(broken)
   const trace = join(dirname(path), 'trace.json')
   const stale = await runCli(['check', path])
-  expect([stale.status, stale.stdout]).toEqual([0, expect.stringMatching(/--retranslate,.*counterpoint\s+translate/s)])
+  expect([stale.status, stale.stdout]).toEqual([3, expect.stringMatching(/--retranslate,.*counterpoint\s+translate/s)])
   expect((await runCli(['check', path, '--retranslate', '--out', trace])).status).toBe(1)
   expect((await runCli(['show', trace])).stdout).toMatch(/Take .*\[Shop\.tla:10\]/)
   expect(readFileSync(path, 'utf8')).toBe(broken)

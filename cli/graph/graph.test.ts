@@ -211,7 +211,7 @@ describe('DOT', () => {
         name: 'text',
         state: () => ({ [text]: cell(text) }),
         actions: (on) => ({ [text]: on.action({ then: () => {} }) }),
-        properties: (on) => ({ any: on.always('anything', () => true) }),
+        properties: (on) => ({ any: on.sometimes('anything', () => true) }),
       })`,
     )
     expect(await runCli(['check', `./text${i}.ts`, '--graph', 'text.dot'], { cwd })).toMatchObject({ status: 0 })

@@ -54,7 +54,7 @@ describe('progress', () => {
     let time = 0
     const line = progressLine({ isTTY, columns: 80, write: (text) => void written.push(text) }, () => time)
     for (time of times) line.report({ ...progress, isProbing: true, budgetSpent: 0.125 })
-    const text = 'holds in 1,234,567 states; searching beyond the bounds, 12% of the budget'
+    const text = 'provisional: no violation in 1,234,567 states; searching beyond the bounds, 12%'
     expect(written).toEqual(Array(count).fill(expect.stringContaining(text)))
   })
 

@@ -12,6 +12,8 @@ A **gap** is a reason why a check that found no violation has not tested its cla
 have failed. The check is then inconclusive, so a command exits with status 3, and an assertion throws. The report gives the cause and the remedy, and
 JSON lists them in \`gaps\`.
 
+## Example
+
 If a gap is intended, pass its whole name to \`--accept\`, or put it into the option \`accept\`:
 
 \`\`\`text
