@@ -23,10 +23,11 @@ describe('the catalogue', () => {
 describe.each(models)('$name', (model) => {
   it.each(model.instances.map((instance) => [titleOf(instance), instance] as const))(
     'matches its declared verdict and size: %s',
-    (_title, { constants = {}, bugs = [], expect: expected, distinct, generated, depth }) => {
-      const result = check(model, { constants, bugs, strategy: 'bfs' })
+    (_title, { constants = {}, bugs = [], accept = [], expect: expected, distinct, generated, depth }) => {
+      const result = check(model, { constants, bugs, accept, strategy: 'bfs' })
       const violated = result.violations[0]
       expect(violated?.property ?? result.verdict).toBe(expected)
+      if (expected === 'holds') expect(result.gaps.map(({ name }) => name)).toEqual(accept)
       if (distinct !== undefined) expect(result.distinct).toBe(distinct)
       if (generated !== undefined) expect(result.generated).toBe(generated)
       if (depth !== undefined) expect(violated?.depth ?? result.depth).toBe(depth)
@@ -34,7 +35,8 @@ describe.each(models)('$name', (model) => {
   )
 
   it.each(Object.keys(model.tables))('table %s matches the verdicts of the checker', (name) => {
-    const { cells } = checkTable(model, name)
+    const { cells, gaps } = checkTable(model, name)
+    expect(gaps).toEqual([])
     for (const { row, column, word, expected } of cells) expect(word, `${row}, ${column}`).toBe(expected)
   })
 

@@ -3,17 +3,18 @@ import { describe, expect, it } from 'vitest'
 import { check, program } from '../checker/index.ts'
 import { effort } from '../core/testing/effort.ts'
 import { models } from './index.ts'
+import { getSearchVerdict } from './testing/search-verdict.ts'
 
 describe.each(models.filter(({ spec }) => spec.boundary !== undefined))('$name', (model) => {
   it.each(Object.entries(model.bugs))('does not hold with the bug %s and one more server', (bug, { violates = '' }) => {
     const servers = Number(program(model, { bugs: [bug] }).constants['servers']) + 1
-    const { verdict } = check(model, {
+    const result = check(model, {
       bugs: [bug],
       constants: { servers },
       properties: [violates],
       maxStates: effort(3000),
       checkPurity: false,
     })
-    expect(verdict).not.toBe('holds')
+    expect(getSearchVerdict(result)).not.toBe('holds')
   })
 })

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { check, checkTable, type Model, type ProgramOptions, program } from '../checker/index.ts'
-import { chubby, dynamo, raft, replication, transactions } from './index.ts'
+import { chubby, dynamo, raft, raftLeadership, replication, transactions } from './index.ts'
 
 const protocols = [raft, dynamo, transactions, replication, chubby]
 const derivedBy = (model: Model, options: ProgramOptions) =>
@@ -92,6 +92,27 @@ it.each([
 ])('reports a gap in the availability of %j only if every coordinator can crash', (constants, remedies) => {
   const { verdict, gaps } = check(dynamo, { constants: { ...constants, R: 1, W: 1 }, properties: ['availability'] })
   expect([verdict, gaps.map((gap) => gap.options?.constants)]).toEqual([remedies.length > 0 ? 'inconclusive' : 'holds', remedies])
+})
+
+it.each([
+  [{ mode: 'async' }, 'readYourWrites', 'inconclusive'],
+  [{ mode: 'wait' }, 'monotonicReads', 'inconclusive'],
+  [{ mode: 'wait', clients: 'wr rr' }, 'readYourWrites', 'holds'],
+  [{ mode: 'async', failover: 'none' }, 'readYourWrites', 'holds'],
+  [{ mode: 'async', clients: 'wr' }, 'convergence', 'holds'],
+])('reports a gap for session tokens with %j only if %s depends on an endless wait', (constants, property, verdict) => {
+  expect(check(replication, { constants: { ...constants, reads: 'session-token' }, properties: [property] }).verdict).toBe(verdict)
+})
+
+it.each([
+  [dynamo, { constants: { quorum: 'sloppy', crashes: 0 } }],
+  [dynamo, { constants: { writers: 0 }, properties: ['availability'] }],
+  [dynamo, { constants: { check: 'sessions', context: false } }],
+  [chubby, { constants: { outage: 2, failovers: 0 } }],
+  [raftLeadership, { constants: { down: 1, isTimely: false } }],
+  [transactions, { constants: { workload: 'w[a] c | w[b] c' }, properties: ['serialOutcome'] }],
+])('takes the constants of question %# as its scope, because the check can still fail', (model, options) => {
+  expect(program(model, options).selection.gaps).toEqual([])
 })
 
 it('does not claim that a pass also holds with a bound at which it would have a gap', () => {

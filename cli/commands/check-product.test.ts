@@ -84,7 +84,18 @@ describe('a product', () => {
   it('aligns the sentences of all rows, and their continuations, if a guarantee is undecided', () => {
     const row = { sentence: 'word '.repeat(20), condition: null, command: null, model: '', property: '', checks: [] }
     const guarantees = (['yes', 'undecided', 'no'] as const).map((answer) => ({ ...row, name: 'row', answer }))
-    const report = { product: '', title: '', source: '', settings: {}, guarantees, assumptions: [], limits: [], notes: [], warnings: [] }
+    const report = {
+      product: '',
+      title: '',
+      source: '',
+      settings: {},
+      guarantees,
+      assumptions: [],
+      limits: [],
+      gaps: [],
+      untested: [],
+      warnings: [],
+    }
     const text = formatProductReport({ ...report, verdict: 'inconclusive', searches: 1, distinct: 1 }, { width: 80, colour: false })
     expect(text.split('\n').flatMap((line) => (line.includes('word') ? line.indexOf('word') : []))).toEqual(Array(6).fill(18))
   })
@@ -99,9 +110,31 @@ describe('a product', () => {
     [['postgresql', 'synchronous_commit=remote_apply'], 'waits for no standby while synchronous_standby_names is empty'],
     [['mysql', 'rpl_semi_sync_master_wait_point=after_sync'], 'has no effect without rpl_semi_sync_source_enabled=ON'],
     [['redis', 'appendfsync=always'], 'has no effect without appendonly=yes'],
-    [['cassandra', 'consistency=LOCAL_QUORUM'], 'LOCAL_QUORUM is checked in one datacenter'],
   ])('warns about %j', { tags: 'slow' }, async (configuration, warning) => {
     expect((await reportProduct(configuration, '--property', 'crashSafe')).warnings).toEqual([expect.stringContaining(warning)])
+  })
+
+  it('states that several datacenters are not tested', { tags: 'slow' }, async () => {
+    const report = await reportProduct(['cassandra', 'consistency=LOCAL_QUORUM'], '--property', 'crashSafe')
+    expect(report).toMatchObject({ untested: ['LOCAL_QUORUM with clients in different datacenters'], warnings: [] })
+  })
+
+  it('lists its gaps, and warns once of an accepted gap that it does not have', async () => {
+    const report = await reportProduct(['mongodb'], '--property', 'crashSafe', '--property', 'durable', '--accept', 'no-properties')
+    expect(report).toMatchObject({ verdict: 'holds', gaps: [], warnings: [expect.stringContaining('no-properties has no effect')] })
+  })
+
+  it.each([
+    ['durable', ['synchronous_commit=remote_write'], 'if the standbys keep their power'],
+    ['readYourWrites', ['failover=unfenced'], 'if a promoted standby also waits for standbys'],
+    [
+      'readYourWrites',
+      ['failover=unfenced', 'synchronous_commit=remote_write'],
+      'if a promoted standby also waits for standbys, and the standbys keep their power',
+    ],
+  ])('answers that %s with a synchronous standby and %j holds only %s', async (name, settings, condition) => {
+    const { guarantees } = await reportProduct(['postgresql', 'synchronous_standby_names=s1', ...settings], '--property', name)
+    expect(guarantees).toMatchObject([{ answer: 'only', condition }])
   })
 
   it('states that reads at Redis replicas can be fresher than WAIT promises', { tags: 'slow' }, async () => {

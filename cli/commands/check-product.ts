@@ -2,7 +2,7 @@
 
 import { join } from 'node:path'
 import { type CellCheck, type Model, program, type Table, type TableCell, type TableResult } from '../../checker/index.ts'
-import { mergeCaveats } from '../../core/caveats.ts'
+import { acceptGaps, describeOpenGaps, mergeCaveats } from '../../core/caveats.ts'
 import { badOption, isUserError, UserError } from '../../core/errors.ts'
 import { groupsOf } from '../../core/groups.ts'
 import { canonicalKey } from '../../core/json.ts'
@@ -68,19 +68,21 @@ export async function decideProduct(
   const { checked, tables } = await checkGuarantees(guarantees, request, options, io)
   const answers = checked.map(reportGuarantee)
   const isViolated = checked.some((one) => !isUndermined(one) && one.checks.some(({ verdict }) => verdict === 'violated'))
+  const verdict =
+    properties.length > 0 && isViolated ? 'violated' : answers.some(({ answer }) => answer === 'undecided') ? 'inconclusive' : 'holds'
+  const caveats = acceptGaps(mergeCaveats([options, configuration, ...tables]), request.accept, verdict === 'holds')
   const report: ProductReport = {
     product: name,
     title: product.title,
     source: product.source,
-    verdict:
-      properties.length > 0 && isViolated ? 'violated' : answers.some(({ answer }) => answer === 'undecided') ? 'inconclusive' : 'holds',
+    verdict: verdict === 'holds' && describeOpenGaps(caveats) !== null ? 'inconclusive' : verdict,
     settings,
     guarantees: answers,
     assumptions: configuration.assumptions,
     limits: configuration.limits,
     searches: tables.reduce((sum, { searches }) => sum + searches, 0),
     distinct: tables.reduce((sum, { distinct }) => sum + distinct, 0),
-    ...mergeCaveats([{ warnings: [...options.warnings, ...(configuration.warnings ?? [])] }, ...tables]),
+    ...caveats,
   }
   return { report, checked, isInterrupted: tables.some(wasInterrupted) }
 }
@@ -115,7 +117,7 @@ function selectGuarantees(product: string, all: readonly ProductGuarantee[], wan
 /** Checks the guarantees of each model as one table, whose only row is the product. The time limit applies to all of them together. */
 async function checkGuarantees(
   guarantees: readonly ProductGuarantee[],
-  { model: product, constants: _, timeMs = Number.POSITIVE_INFINITY, ...limits }: CheckRequest,
+  { model: product, constants: _, accept: __, timeMs = Number.POSITIVE_INFINITY, ...limits }: CheckRequest,
   { json = false, parallelOptionsFor }: ProductCommandOptions,
   io: Io,
 ): Promise<{ readonly checked: readonly CheckedGuarantee[]; readonly tables: readonly TableResult[] }> {

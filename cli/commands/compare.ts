@@ -105,7 +105,7 @@ async function compareProducts(products: readonly string[], flags: Flags, io: Io
     const older = `For the table of ${surveyYear}, run ${commandText('compare', [surveyYear, ...surveyed], [])}\n`
     return `${formatProductComparison(reports, printing)}${surveyed.length > 0 ? older : ''}${caveatsText(caveats, printing)}`
   }
-  const verdict = reports.find((report) => report.verdict !== 'holds')?.verdict ?? 'holds'
+  const verdict = [...reports, ...survey].find((result) => result.verdict !== 'holds')?.verdict ?? 'holds'
   return reportResult({ verdict, ...caveats, isInterrupted: survey.some(wasInterrupted), document, formatText }, flags, io)
 }
 
@@ -271,7 +271,7 @@ function commandFor(model: string, { constants: given, bugs, verdict }: CellChec
   )
 }
 
-function toJsonDocument({ model, rows, cells, untested, warnings }: TableResult): object {
+function toJsonDocument({ model, rows, cells, gaps, untested, warnings }: TableResult): object {
   return {
     systems: rows.map(({ name, constants }) => ({
       name,
@@ -291,6 +291,7 @@ function toJsonDocument({ model, rows, cells, untested, warnings }: TableResult)
           : []
       }),
     })),
+    gaps,
     untested,
     warnings,
   }

@@ -16,7 +16,7 @@ export interface ProductReport extends MergedCaveats {
   readonly product: string
   readonly title: string
   readonly source: string
-  /** `holds` means that every guarantee is decided. Only a guarantee that `--property` names can make it `violated`. */
+  /** `holds` means that every guarantee is decided, and no gap is open. Only a guarantee that `--property` names can make it `violated`. */
   readonly verdict: Verdict
   /** The value of each setting that has an effect. */
   readonly settings: Readonly<Record<string, string>>

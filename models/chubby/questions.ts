@@ -72,7 +72,8 @@ export const questions: ModelQuestions<Settings> = {
     if (c.clients < 2 && ['ordered', 'exclusive', 'handOver'].some((name) => properties.includes(name)))
       question.require({ clients: 2 }, 'the lock has to pass from one client to another')
     if (properties.includes('survival') || (properties.length === 0 && c.outage > 0 && c.deaths === 0)) deriveFailover(question)
-    if (c.lockStorage === 'async' && c.failovers === 0) question.require({ failovers: 1 }, 'only a fail-over can lose a lock')
+    if (c.lockStorage === 'async' && c.failovers === 0 && !question.isSet('failovers'))
+      question.require({ failovers: 1 }, 'only a fail-over can lose a lock')
     if (c.driftEvery > 0 || c.assumedDriftEvery > 0) deriveLease(question)
     if (c.failovers + c.driftEvery > 0 && properties.some((name) => name === 'exclusive' || name === 'ordered'))
       question.choose({ isHeld: true }, 'the search is shorter if the first holder already has the lock')
@@ -87,7 +88,8 @@ export const questions: ModelQuestions<Settings> = {
 
 function deriveFailover(question: Question<Settings>): void {
   const c = question.constants
-  if (c.failovers === 0) question.require({ failovers: 1 }, 'a master has to fail')
+  if (c.failovers === 0 && (question.properties.length > 0 || !question.isSet('failovers')))
+    question.require({ failovers: 1 }, 'a master has to fail')
   question.choose({ instantDelivery: true }, 'slow messages would end sessions without a fail-over')
   if (!question.isSet('outage')) question.choose({ grace: 2 }, 'clients wait for a new master during the grace period')
 }

@@ -91,11 +91,11 @@ export const questions: ModelQuestions<Settings> = {
     deriveNodes(question)
     deriveFaults(question)
     if (c.check === 'durability') deriveDurability(question, isFaultGiven)
-    else if (c.check === 'convergence' || c.check === 'availability') requireWriter(question)
+    else if (c.check === 'availability') deriveAvailability(question)
+    else if (c.check === 'convergence') requireWriter(question)
     else deriveReads(question)
-    if (c.check === 'availability') warnOfTotalOutage(question)
-    if (asks(question, 'freshReads')) warnOfFewStandIns(question)
-    if (asks(question, 'durability')) warnOfInstantWrites(question)
+    if (asks(question, 'freshReads')) reportFewStandIns(question)
+    if (asks(question, 'durability')) reportInstantWrites(question)
   },
 }
 
@@ -140,8 +140,8 @@ function deriveFaults(question: DynamoQuestion): void {
   if (c.check === 'convergence') question.choose({ drops: 1 }, 'a replica has to miss a write')
   if (c.check === 'availability') question.require({ crashes: 1 }, 'every request completes while there is no fault')
   else if (c.quorum === 'sloppy' && c.check === 'freshness' && c.R + c.W > c.N + 1)
-    question.require({ crashes: 2 }, 'these quorums overlap unless nodes stand in for two replicas')
-  else if (c.quorum === 'sloppy') question.require({ crashes: 1 }, 'a node stands in only for a replica that is unreachable')
+    question.choose({ crashes: 2 }, 'these quorums overlap unless nodes stand in for two replicas')
+  else if (c.quorum === 'sloppy') question.choose({ crashes: 1 }, 'a node stands in only for a replica that is unreachable')
 }
 
 function requireWriter(question: DynamoQuestion): void {
@@ -153,20 +153,22 @@ function deriveReads(question: DynamoQuestion): void {
   const c = question.constants
   requireWriter(question)
   const isAlone = question.properties.length === 1
+  // A check of all session guarantees can fail without the operations that one of them needs, so the user's clients are its scope.
+  const need: DynamoQuestion['require'] = (values, why) => question[question.properties.length > 0 ? 'require' : 'choose'](values, why)
   if (c.versions === 'lww' && (c.skew > 0 || c.stamps === 'query') && hasOneWrite(c))
     question.choose({ writers: 2 }, 'timestamps matter only if they order the writes of different clients')
 
   if (asks(question, 'readYourWrites')) {
     if (isAlone) question.choose({ readers: 0 }, 'only a writer can miss its own write')
-    question.require({ context: true, writes: Math.max(2, c.writes) }, 'a client has to read after it writes')
+    need({ context: true, writes: Math.max(2, c.writes) }, 'a client has to read after it writes')
   }
   if (asks(question, 'writesFollowReads')) {
-    question.require({ context: true }, 'a client has to write after it reads')
+    need({ context: true }, 'a client has to write after it reads')
     if (c.versions === 'vector' && hasOneWrite(c))
       question.choose({ writes: 3 }, 'the context of a write can lack what an earlier read has seen')
-    if (c.context && hasOneWrite(c)) question.require({ writers: 2 }, 'a writer has to read an earlier write')
+    if (c.context && hasOneWrite(c)) need({ writers: 2 }, 'a writer has to read an earlier write')
   }
-  if (asks(question, 'monotonicWrites') && c.writes < 2) question.require({ writes: 2 }, 'a client has to write twice')
+  if (asks(question, 'monotonicWrites') && c.writes < 2) need({ writes: 2 }, 'a client has to write twice')
 
   if (c.readers === 0 && !c.context) question.require({ readers: 1 }, 'a client has to read')
   if (c.readers === 0 || c.reads > 1 || c.check === 'freshness') return
@@ -200,9 +202,10 @@ function deriveDurability(question: DynamoQuestion, isFaultGiven: boolean): void
   question.choose(extraCopies > dropsMax ? { partitions: 1 } : { drops: extraCopies }, why)
 }
 
-/** Warns if the crashes can leave no coordinator. No request is pending then, so the properties of availability hold vacuously. */
-function warnOfTotalOutage(question: DynamoQuestion): void {
-  const { nodes, N, quorum, crashes } = question.constants
+/** Reports a gap if the crashes can leave no coordinator. No request is pending then, so the properties of availability hold vacuously. */
+function deriveAvailability(question: DynamoQuestion): void {
+  const { nodes, N, quorum, crashes, readers } = question.constants
+  if (readers === 0) requireWriter(question)
   if (crashes < (quorum === 'sloppy' ? nodes : N)) return
   question.reportGap(
     { nodes: Math.max(nodes, crashes + 1), ...(quorum === 'strict' && { N: crashes + 1 }) },
@@ -210,8 +213,8 @@ function warnOfTotalOutage(question: DynamoQuestion): void {
   )
 }
 
-/** Warns of fresh reads with a sloppy quorum. They are never guaranteed, because a partition can leave a whole quorum on each side. */
-function warnOfFewStandIns(question: DynamoQuestion): void {
+/** Reports a gap for fresh reads with a sloppy quorum. They are never guaranteed, because a partition can leave a whole quorum on each side. */
+function reportFewStandIns(question: DynamoQuestion): void {
   const { nodes, R, W, quorum, partitions } = question.constants
   if (quorum !== 'sloppy' || (nodes >= R + W && partitions > 0)) return
   question.reportGap(
@@ -220,8 +223,8 @@ function warnOfFewStandIns(question: DynamoQuestion): void {
   )
 }
 
-/** Warns if writes of one key never overlap. Under last-writer-wins, a write then counts as replacing all earlier ones, even unread ones. */
-function warnOfInstantWrites(question: DynamoQuestion): void {
+/** Reports a gap if writes of one key never overlap. Under last-writer-wins, a write then replaces all earlier ones, even unread ones. */
+function reportInstantWrites(question: DynamoQuestion): void {
   const { nodes, N, W, versions, writers, keys } = question.constants
   if (versions !== 'lww' || W > 1 || writers <= keys) return
   question.reportGap(

@@ -77,9 +77,7 @@ function configure(settings: Settings): Configuration {
       'A write that fails or times out is not rolled back, and may appear later.',
       'Not modelled: lightweight transactions, counters, batches, tombstones after gc_grace_seconds, and several datacenters.',
     ],
-    warnings: [...levels].flatMap((level) =>
-      level.includes('_') ? [`${level} is checked in one datacenter. The answers do not apply to clients in different datacenters.`] : [],
-    ),
+    untested: [...levels].flatMap((level) => (level.includes('_') ? [`${level} with clients in different datacenters`] : [])),
   }
 }
 

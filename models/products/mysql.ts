@@ -1,6 +1,14 @@
 /** MySQL with InnoDB, and asynchronous or semisynchronous replication. */
 import type { Configuration, Product } from './product.ts'
-import { describeTopology, failoverSettings, listReplicaGuarantees, readTarget, replicaCount, resolveTopology } from './replicas.ts'
+import {
+  defineTimeout,
+  describeTopology,
+  failoverSettings,
+  listReplicaGuarantees,
+  readTarget,
+  replicaCount,
+  resolveTopology,
+} from './replicas.ts'
 import { rejectSetting, type Settings, switchSynonyms } from './settings.ts'
 import { defineIsolationSetting, defineLogRecovery, listIsolationGuarantees, listIsolationLimits, workload } from './sql.ts'
 
@@ -54,7 +62,12 @@ function configure(settings: Settings): Configuration {
     guarantees: [
       ...listIsolationGuarantees('MySQL', settings),
       defineLogRecovery(settings.get('innodb_flush_log_at_trx_commit') === '1'),
-      ...listReplicaGuarantees({ ...topology, mode, acks, ...(isSemiSync && { timeout: 'if no wait times out around a failover' }) }),
+      ...listReplicaGuarantees({
+        ...topology,
+        mode,
+        acks,
+        hazards: isSemiSync ? [defineTimeout('no wait times out around a failover')] : [],
+      }),
     ],
     assumptions: ['transactions run on the primary, with sync_binlog=1', ...describeTopology(topology)],
     limits: [

@@ -4,6 +4,7 @@ import type { Configuration, Product, ProductGuarantee } from './product.ts'
 import {
   describeTopology,
   failoverSettings,
+  type Hazard,
   listReplicaGuarantees,
   type ReplicaSet,
   readTarget,
@@ -34,6 +35,16 @@ export const postgresql: Product = {
   configure,
 }
 
+/** Each server has its own `synchronous_standby_names`, and that of a standby is usually empty. */
+const promotedAlone: Hazard = {
+  absence: 'a promoted standby also waits for standbys',
+  constants: { promotedWaits: false },
+  spares: ['durable', 'onePrimary'],
+}
+
+/** A write that a standby has confirmed and then lost is one that it never received. The old primary gets no further confirmations by that. */
+const powerLoss: Hazard = { absence: 'the standbys keep their power', constants: { mode: 'async' }, spares: ['onePrimary'] }
+
 function configure(settings: Settings): Configuration {
   const commit = settings.get('synchronous_commit')
   const { required, named } = parseStandbyNames(settings.get('synchronous_standby_names'))
@@ -47,18 +58,21 @@ function configure(settings: Settings): Configuration {
   const acks = isWaiting ? required : 1
   // A standby that is not named cannot take the place of one that is down.
   const candidates = isWaiting ? countCandidates(standbys, named) : standbys
+  const isUnfenced = topology.failover === 'unfenced'
+  const hazards = isWaiting ? [...(isUnfenced ? [promotedAlone] : []), ...(commit === 'remote_write' ? [powerLoss] : [])] : []
   return {
     derived: { standbys: `${standbys}` },
     guarantees: [
       ...listIsolationGuarantees('PostgreSQL', settings),
       defineLogRecovery(commit !== 'off'),
-      ...listReplicaGuarantees({ ...topology, mode, acks }),
+      ...listReplicaGuarantees({ ...topology, mode, acks, hazards }),
       defineAvailability({ servers: candidates + 1, mode, acks }),
     ],
     assumptions: [
       'transactions run on the primary',
       ...describeTopology(topology),
       ...(isWaiting ? [`a commit waits for any ${required} of them, and nobody cancels that wait`] : []),
+      ...(isWaiting && !isUnfenced ? ['a promoted standby waits likewise'] : []),
     ],
     limits: [
       ...listIsolationLimits(settings),
@@ -67,7 +81,7 @@ function configure(settings: Settings): Configuration {
         ? ['Reads may go to a standby that the commit did not wait for. For reads at synchronous standbys only, name only those.']
         : []),
       ...(isWaiting && commit === 'remote_write'
-        ? ['With remote_write, a standby that loses power can lose a write that it confirmed.']
+        ? ['With remote_write, a standby that loses power can lose a write that it confirmed. A counterexample shows it as never received.']
         : []),
       'Not modelled: logical and cascading replication, fsync=off, and how long a standby lags.',
     ],

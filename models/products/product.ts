@@ -26,6 +26,8 @@ export interface Configuration {
   readonly assumptions: readonly string[]
   /** Sentences about what the checks leave out. */
   readonly limits: readonly string[]
+  /** The cases that the settings suggest, but that the checks do not cover. */
+  readonly untested?: readonly string[]
   /** Sentences about settings that do not have the effect that the user probably expects. */
   readonly warnings?: readonly string[]
 }

@@ -2,7 +2,7 @@
 import { plural } from '../../core/text/quantities.ts'
 import { defineCrashSafety, listLockGuarantees } from './guarantees.ts'
 import type { Configuration, Omission, Product, ProductGuarantee } from './product.ts'
-import { listReplicaGuarantees, type ReplicaSet, readTarget, replicaCount, replicaFaults, resolveReads } from './replicas.ts'
+import { defineTimeout, listReplicaGuarantees, type ReplicaSet, readTarget, replicaCount, replicaFaults, resolveReads } from './replicas.ts'
 import { rejectSetting, type Settings, switchSynonyms } from './settings.ts'
 
 const counts = ['0', '1', '2', '3']
@@ -59,7 +59,7 @@ function configure(settings: Settings): Configuration {
     reads: resolveReads(settings),
     failover: 'unfenced',
     failoverQuorum: 1,
-    ...(acks > 0 && { timeout: 'if no WAIT times out and no server restarts around a failover' }),
+    ...(acks > 0 && { hazards: [defineTimeout('no WAIT times out and no server restarts around a failover')] }),
   }
   return {
     inactive: isLogged ? [] : ['appendfsync'],

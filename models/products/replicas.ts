@@ -1,10 +1,11 @@
 /** The guarantees of a primary and its replicas, as checks of the model `replication`. */
+import type { Variant } from '../../checker/index.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { type CommonGuarantee, defineGuarantee } from './guarantees.ts'
 import type { ProductGuarantee, Situation } from './product.ts'
 import type { Setting, Settings } from './settings.ts'
 
-/** A design of replication. The fields other than `timeout` are constants of the model. */
+/** A design of replication. The fields other than `hazards` are constants of the model. */
 export interface ReplicaSet {
   readonly servers: number
   readonly mode: 'async' | 'wait' | 'semi-sync' | 'sync'
@@ -12,8 +13,20 @@ export interface ReplicaSet {
   readonly reads: string
   readonly failover: string
   readonly failoverQuorum: number
-  /** If a primary may stop waiting for its replicas, the condition under which it does not. */
-  readonly timeout?: string
+  readonly hazards?: readonly Hazard[]
+}
+
+/** A way in which the product can fall short of its design around a failover, as a variant of the check. */
+export interface Hazard extends Variant {
+  /** A clause that rules it out, and that can follow "only if". */
+  readonly absence: string
+  /** The guarantees on which it has no effect in the product, although the variant may have. */
+  readonly spares?: readonly CommonGuarantee[]
+}
+
+/** Returns the hazard of a primary that stops waiting for its replicas. */
+export function defineTimeout(absence: string): Hazard {
+  return { absence, bugs: ['semi-sync-timeout'] }
 }
 
 /** The client programs that violate each guarantee in every design that lacks it. A model derives none if a bug is switched on. */
@@ -30,21 +43,24 @@ export function listReplicaGuarantees(design: ReplicaSet): readonly ProductGuara
 }
 
 /**
- * Returns a guarantee with up to three situations: without a failover, with one, and with a timeout too.
+ * Returns a guarantee with its situations: without a failover, with one, and with each hazard too.
  * @param calmReads where clients read if there is no failover
  */
 export function defineReplicaGuarantee(name: CommonGuarantee, design: ReplicaSet, calmReads: string = design.reads): ProductGuarantee {
-  const { timeout, ...given } = design
+  const { hazards = [], ...given } = design
   const isAboutFailover = name === 'durable' || name === 'onePrimary'
   const constants = { ...given, ...(isAboutFailover && { reads: 'primary' }), clients: clientsOf[name], check: name }
   const calm: Situation = { constants: { ...constants, reads: calmReads, failover: 'none' }, condition: 'without a failover' }
-  const failovers: readonly Situation[] =
-    timeout === undefined
-      ? [{ constants }]
-      : [
-          { constants, condition: timeout },
-          { constants, bugs: ['semi-sync-timeout'] },
-        ]
+  const relevant = hazards.filter(({ spares = [] }) => !spares.includes(name))
+  // Each situation has at most one hazard, so its condition rules out all later ones.
+  const failovers = [{}, ...relevant].map(({ constants: changes, bugs }: Variant, i): Situation => {
+    const absences = relevant.slice(i).map(({ absence }) => absence)
+    return {
+      constants: { ...constants, ...changes },
+      ...(bugs && { bugs }),
+      ...(absences.length > 0 && { condition: `if ${absences.join(', and ')}` }),
+    }
+  })
   return defineGuarantee(name, 'replication', isAboutFailover ? failovers : [calm, ...failovers])
 }
 

@@ -8,6 +8,7 @@ import type { ReplicationConstants } from './state.ts'
 export interface DesignSettings extends Pick<ReplicationConstants, 'mode' | 'acks' | 'reads' | 'servers' | 'shipping' | 'clients'> {
   readonly failover: 'none' | 'unfenced' | 'elected' | 'fenced'
   readonly failoverQuorum: number
+  readonly promotedWaits: boolean
 }
 
 const readers: Readonly<Record<DesignSettings['reads'], string>> = {
@@ -27,15 +28,15 @@ const oldPrimaries: Readonly<Record<Exclude<DesignSettings['failover'], 'none'>,
 export function describeDesign(c: DesignSettings): string {
   const shipping = c.shipping === 'statement' ? ['replicas execute the statements again'] : []
   const waiting = mayWaitForever(c) ? [endlessWait] : []
-  return [describeWrites(c), ...shipping, `clients read from ${readers[c.reads]}`, describeFailover(c), ...waiting, 'no disk is lost'].join(
-    '; ',
-  )
+  const promoted = c.promotedWaits ? [] : ['a promoted replica waits for no other']
+  const reads = `clients read from ${readers[c.reads]}`
+  return [describeWrites(c), ...shipping, reads, describeFailover(c), ...promoted, ...waiting, 'no disk is lost'].join('; ')
 }
 
 export const endlessWait = 'a client waits forever if a failover loses a write that its session has seen'
 
 /** Returns whether a client can come to hold the token of a lost write. Its guarantees then hold because no server answers it. */
-export function mayWaitForever(c: DesignSettings): boolean {
+export function mayWaitForever(c: Omit<DesignSettings, 'promotedWaits'>): boolean {
   if (c.reads !== 'session-token' || c.failover === 'none') return false
   const replicas = c.servers - 1
   // Without fencing or votes, only the promoted replica is sure to stop confirming the old primary's writes.

@@ -1,6 +1,9 @@
 /** Checked instances with their sizes; those that hold are exhaustive. */
 import type { Instance } from '../../checker/index.ts'
 
+/** The gap of a guarantee that session tokens keep by making a client wait forever for a lost write. */
+const endlessWait = ['weak-constants:failover']
+
 // biome-ignore format: one instance a line
 export const instances: readonly Instance[] = [
   // The default (semi-synchronous, fenced, reads at the primary) and its guarantees.
@@ -24,10 +27,10 @@ export const instances: readonly Instance[] = [
   { constants: { mode: 'sync' }, expect: 'holds', distinct: 240, generated: 481, depth: 11 },
   { constants: { mode: 'sync', failoverQuorum: 1, clients: 'w w', failovers: 2, check: 'durable' }, expect: 'holds', distinct: 4_178, generated: 7_322, depth: 17 },
   { constants: { mode: 'sync', failover: 'unfenced', clients: 'w w', check: 'durable' }, expect: 'holds', distinct: 609, generated: 1_117, depth: 12 },
-  { constants: { mode: 'async', reads: 'session-token', failover: 'unfenced', clients: 'wr w', check: 'readYourWrites' }, expect: 'holds', distinct: 2_030, generated: 5_759, depth: 15 },
-  { constants: { mode: 'async', reads: 'session-token', failover: 'unfenced', check: 'monotonicReads' }, expect: 'holds', distinct: 513, generated: 1_569, depth: 11 },
-  { constants: { mode: 'async', reads: 'session-token', failover: 'unfenced', clients: 'ww rr', check: 'monotonicWrites' }, expect: 'holds', distinct: 3_693, generated: 11_747, depth: 16 },
-  { constants: { mode: 'async', reads: 'session-token', failover: 'unfenced', clients: 'w rw rr', check: 'writesFollowReads' }, expect: 'holds', distinct: 12_374, generated: 40_689, depth: 17 },
+  { constants: { mode: 'async', reads: 'session-token', failover: 'unfenced', clients: 'wr w', check: 'readYourWrites' }, expect: 'holds', accept: endlessWait, distinct: 2_030, generated: 5_759, depth: 15 },
+  { constants: { mode: 'async', reads: 'session-token', failover: 'unfenced', check: 'monotonicReads' }, expect: 'holds', accept: endlessWait, distinct: 513, generated: 1_569, depth: 11 },
+  { constants: { mode: 'async', reads: 'session-token', failover: 'unfenced', clients: 'ww rr', check: 'monotonicWrites' }, expect: 'holds', accept: endlessWait, distinct: 3_693, generated: 11_747, depth: 16 },
+  { constants: { mode: 'async', reads: 'session-token', failover: 'unfenced', clients: 'w rw rr', check: 'writesFollowReads' }, expect: 'holds', accept: endlessWait, distinct: 12_374, generated: 40_689, depth: 17 },
   { constants: { mode: 'async', reads: 'sticky', failover: 'none', clients: 'wr w', check: 'readYourWrites' }, expect: 'holds', distinct: 208, generated: 507, depth: 12 },
   { constants: { reads: 'sticky', check: 'monotonicReads' }, expect: 'holds', distinct: 1_200, generated: 3_108, depth: 13 },
   { constants: { mode: 'async', failover: 'unfenced', clients: 'w w', check: 'convergence' }, expect: 'holds', distinct: 415, generated: 807, depth: 10 },
@@ -78,8 +81,8 @@ export const instances: readonly Instance[] = [
   { constants: { servers: 2, failoverQuorum: 1, mode: 'async', reads: 'primary', failover: 'fenced', clients: 'ww', check: 'onePrimary' }, expect: 'holds', distinct: 37, generated: 43, depth: 8 },
   { constants: { servers: 2, failoverQuorum: 1, mode: 'async', reads: 'primary', failover: 'fenced', failovers: 2, clients: 'w', check: 'noResurrection' }, expect: 'holds', distinct: 32, generated: 35, depth: 9 },
   { constants: { servers: 2, failoverQuorum: 1, mode: 'async', reads: 'primary', failover: 'unfenced', clients: 'w', check: 'convergence' }, expect: 'holds', distinct: 12, generated: 14, depth: 5 },
-  { constants: { servers: 2, failoverQuorum: 1, mode: 'async', reads: 'session-token', failover: 'unfenced', clients: 'w w rrr', check: 'monotonicReads' }, expect: 'holds', distinct: 1_270, generated: 2_629, depth: 12 },
-  { constants: { servers: 2, failoverQuorum: 1, mode: 'async', reads: 'session-token', failover: 'fenced', clients: 'wr', check: 'readYourWrites' }, expect: 'holds', distinct: 32, generated: 48, depth: 8 },
+  { constants: { servers: 2, failoverQuorum: 1, mode: 'async', reads: 'session-token', failover: 'unfenced', clients: 'w w rrr', check: 'monotonicReads' }, expect: 'holds', accept: endlessWait, distinct: 1_270, generated: 2_629, depth: 12 },
+  { constants: { servers: 2, failoverQuorum: 1, mode: 'async', reads: 'session-token', failover: 'fenced', clients: 'wr', check: 'readYourWrites' }, expect: 'holds', accept: endlessWait, distinct: 32, generated: 48, depth: 8 },
   { constants: { servers: 2, failoverQuorum: 1, mode: 'semi-sync', reads: 'sticky', failover: 'fenced', clients: 'wr', check: 'readYourWrites' }, expect: 'holds', distinct: 34, generated: 46, depth: 9 },
   { constants: { servers: 2, failoverQuorum: 1, mode: 'async', shipping: 'statement', reads: 'primary', failover: 'none', clients: 'w', check: 'convergence' }, expect: 'holds', distinct: 3, generated: 3, depth: 3 },
   { constants: { servers: 2, failoverQuorum: 1, mode: 'async', reads: 'sticky', failover: 'none', clients: 'ww', check: 'monotonicWrites' }, expect: 'holds', distinct: 10, generated: 13, depth: 7 },
@@ -97,7 +100,7 @@ export const instances: readonly Instance[] = [
   { bugs: ['applied-out-of-order'], expect: 'monotonicWrites', depth: 6 },
   { constants: { check: 'noDivergence', clients: 'w' }, bugs: ['rejoin-without-truncating'], expect: 'noDivergence', depth: 5 },
   { constants: { clients: 'w rr', check: 'monotonicReads' }, bugs: ['sticky-rerouted'], expect: 'monotonicReads', depth: 7 },
-  { constants: { shipping: 'log' }, bugs: ['non-deterministic-statement'], expect: 'holds', distinct: 3, generated: 3, depth: 3 },
+  { constants: { shipping: 'log' }, bugs: ['non-deterministic-statement'], expect: 'holds', accept: ['known-bug-missed:non-deterministic-statement'], distinct: 3, generated: 3, depth: 3 },
   { constants: { check: 'convergence', clients: 'w' }, bugs: ['rejoin-without-truncating'], expect: 'convergence', depth: 5 },
   { constants: { check: 'convergence', clients: 'ww' }, bugs: ['applied-out-of-order'], expect: 'convergence', depth: 7 },
 
@@ -105,5 +108,8 @@ export const instances: readonly Instance[] = [
   { constants: { servers: 4, failoverQuorum: 3, clients: 'w r r', failovers: 2 }, expect: 'holds', distinct: 11_813, generated: 37_606, depth: 16 },
   { constants: { servers: 4, acks: 2, failoverQuorum: 2, clients: 'w w', failovers: 2, check: 'durable' }, expect: 'holds', distinct: 52_426, generated: 127_987, depth: 20, isSlow: true },
   { constants: { servers: 4, failoverQuorum: 3, clients: 'w w', check: 'convergence' }, expect: 'holds', distinct: 4_564, generated: 12_081, depth: 16 },
-  { constants: { servers: 4, failoverQuorum: 3, reads: 'session-token', failover: 'unfenced', mode: 'async', clients: 'ww rr', check: 'monotonicWrites' }, expect: 'holds', distinct: 41_871, generated: 189_279, depth: 21, isSlow: true },
+  { constants: { servers: 4, failoverQuorum: 3, reads: 'session-token', failover: 'unfenced', mode: 'async', clients: 'ww rr', check: 'monotonicWrites' }, expect: 'holds', accept: endlessWait, distinct: 41_871, generated: 189_279, depth: 21, isSlow: true },
+
+  // A promoted replica that waits for no other acknowledges writes that the old primary does not have.
+  { constants: { servers: 2, failoverQuorum: 1, failover: 'unfenced', promotedWaits: false, clients: 'wr', check: 'readYourWrites' }, expect: 'readYourWrites', depth: 5 },
 ]

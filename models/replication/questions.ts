@@ -1,6 +1,8 @@
 /** The typical questions about replication, and the client programs and servers that each question needs. */
 import type { ExampleQuestion, ModelQuestions, Question } from '../../checker/internal.ts'
 import { splitClients } from './clients.ts'
+import { endlessWait, mayWaitForever } from './design.ts'
+import { isSessionGuarantee } from './guarantees.ts'
 import { guaranteeNames, type ReplicationConstants, type ReplicationGuarantee } from './state.ts'
 
 interface Settings extends ReplicationConstants {
@@ -18,7 +20,7 @@ const examples: readonly ExampleQuestion[] = [
   },
   {
     question: 'Do my clients see their own writes if they read from replicas?',
-    answer: 'Not if a replica lags. With reads=session-token, they do.',
+    answer: 'Not if a replica lags. With reads=session-token, they do, but a client waits forever if a failover loses its write.',
     command: 'counterpoint check replication --set mode=async --set reads=replica --property readYourWrites',
     status: 1,
   },
@@ -86,6 +88,7 @@ export const questions: ModelQuestions<Settings> = {
     deriveServers(question)
     deriveClients(question)
     deriveFailovers(question)
+    reportEndlessWait(question)
   },
 }
 
@@ -110,4 +113,14 @@ function deriveFailovers(question: Question<Settings>): void {
   const { check, failover } = question.constants
   if (failover === 'none' && failoverGuarantees.includes(check)) question.require({ failover: 'fenced' }, 'the primary then never fails')
   else if (check === 'noResurrection') question.choose({ failovers: 2 }, 'one failover loses a write, and the next can bring it back')
+}
+
+/** Reports a guarantee that holds because no server answers the operation that would violate it. */
+function reportEndlessWait(question: Question<Settings>): void {
+  const c = question.constants
+  // A session guarantee depends on one kind of wait, after a write or after a read, which its own workload shows.
+  const dependsOnWait = isSessionGuarantee(c.check)
+    ? mayWaitForever({ ...c, clients: workloads[c.check].clients })
+    : c.check === 'linearizable'
+  if (dependsOnWait && mayWaitForever(c)) question.reportGap({ failover: 'none' }, `${c.check} holds only because ${endlessWait}.`)
 }

@@ -44,13 +44,14 @@ export function acksNeeded({ mode, acks, servers }: Pick<ReplicationConstants, '
   return mode === 'async' ? 0 : mode === 'sync' ? servers - 1 : acks
 }
 
-/** Returns whether at least `acksNeeded` replicas of this primary have the transaction. */
+/** Returns whether at least `acksNeeded` replicas of this primary have the transaction, or it waits for none since its promotion. */
 export function isReplicated(
   primary: ReplicationServer,
   id: number,
   servers: FamilyView<ReplicationServer>,
   c: ReplicationConstants,
 ): boolean {
+  if (!c.promotedWaits && primary.epoch > 0) return true
   const followers = servers.filter(({ role, epoch }) => role === 'replica' && epoch === primary.epoch)
   return followers.filter((replica) => hasEntry(c.mode === 'sync' ? replica.log : storedEntries(replica), id)).length >= acksNeeded(c)
 }

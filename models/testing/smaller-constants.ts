@@ -12,6 +12,7 @@ import isEqual from 'lodash/isEqual.js'
 import { type CheckOptions, type CheckResult, check, isUserError, type Model, program } from '../../checker/index.ts'
 import { workloadNames } from '../transactions/workloads.ts'
 import { sampleClients } from './sample-clients.ts'
+import { getSearchVerdict } from './search-verdict.ts'
 
 type Constants = Readonly<Record<string, number | boolean | string>>
 
@@ -49,7 +50,8 @@ export function smallerConstants(model: Model, bug: string, limits: Pick<CheckOp
   const { constants } = program(model, { bugs: [bug] })
   const { violates = '', constants: named = {} } = model.bugs[bug] ?? { about: '' }
   const baseline = check(model, { constants, checkPurity: false })
-  if (baseline.verdict !== 'holds') throw new Error(`${model.name} without the bug ${bug} does not hold with the bug's constants`)
+  if (getSearchVerdict(baseline) !== 'holds')
+    throw new Error(`${model.name} without the bug ${bug} does not hold with the bug's constants`)
   const tried: ConstantChange[] = []
   const found: ConstantChange[] = []
   const undecided: ConstantChange[] = []
@@ -57,12 +59,13 @@ export function smallerConstants(model: Model, bug: string, limits: Pick<CheckOp
     if (workloads.has(change.constant) && bugsWithFixedWorkload.has(bug)) continue
     const changed = { ...constants, [change.constant]: change.value }
     const corrected = checkIfAccepted(model, { constants: changed, maxStates: baseline.distinct + 1, checkPurity: false })
-    if (corrected?.verdict !== 'holds' || !isSmaller(change, corrected, baseline, Object.hasOwn(named, change.constant))) continue
+    if (corrected === null || getSearchVerdict(corrected) !== 'holds') continue
+    if (!isSmaller(change, corrected, baseline, Object.hasOwn(named, change.constant))) continue
     tried.push(change)
     const hasProperty = corrected.properties[violates] !== undefined
-    const { verdict } = hasProperty
-      ? check(model, { constants: changed, bugs: [bug], properties: [violates], checkPurity: false, ...limits })
-      : { verdict: 'holds' }
+    const verdict = hasProperty
+      ? getSearchVerdict(check(model, { constants: changed, bugs: [bug], properties: [violates], checkPurity: false, ...limits }))
+      : 'holds'
     if (verdict === 'violated') found.push(change)
     if (verdict === 'inconclusive') undecided.push(change)
   }

@@ -10,6 +10,7 @@ import { seeded } from '../../core/random.ts'
 import { effort } from '../../core/testing/effort.ts'
 import { workloadNames } from '../transactions/workloads.ts'
 import { sampleClients } from './sample-clients.ts'
+import { getSearchVerdict } from './search-verdict.ts'
 
 type Constants = NonNullable<Variant['constants']>
 
@@ -138,7 +139,7 @@ function listAttempts(model: Model, table: string, combinations: readonly Consta
 
 function isViolated(model: Model, { property, constants, bugs }: Attempt, { maxStates, walks }: Budget): boolean {
   const options = { constants, bugs, properties: [property], checkPurity: false }
-  const { verdict } = check(model, { ...options, maxStates })
+  const verdict = getSearchVerdict(check(model, { ...options, maxStates }))
   if (verdict !== 'inconclusive') return verdict === 'violated'
   return check(model, { ...options, strategy: 'random', walks, maxDepth: 150 }).verdict === 'violated'
 }

@@ -100,8 +100,8 @@ export const threads: Model = defineModel({
     }
   },
   roles: (c) => ({ thread: c.threads }),
-  properties: (on, c) => {
-    const { safe, served } = programOf(c)
+  properties: (on, c, bug) => {
+    const { safe, served, steps } = programOf(c)
     return {
       ...(safe && { safe: on.always(safe[0], (s) => safe[1](s.memory, s.thread)) }),
       ...(served && {
@@ -109,6 +109,11 @@ export const threads: Model = defineModel({
           served[0],
           (s) => s.thread[0].at === served[1],
           (s) => s.thread[0].at === served[2],
+        ),
+      }),
+      ...(c.threads > 1 && {
+        lastStep: on.sometimes('a thread reaches the last step of its program', (s) =>
+          s.thread.some(({ at }, i) => at >= steps(i, c.threads, bug).length - 1),
         ),
       }),
     }

@@ -216,7 +216,8 @@ function deriveWorkload(question: Question<Settings>): void {
   for (const { usual, byControl, canViolate } of named.length > 0 || ofCheck === undefined ? named : [ofCheck]) {
     const [workload, why] = byControl?.[c.control] ?? usual
     const { programs } = resolveWorkload(c.workload)
-    const isVacuous = !hasConflict(programs) || canViolate?.(programs) === false
+    // The outcomes are claims about the workload itself, which may well have no conflict.
+    const isVacuous = c.check !== 'outcomes' && (!hasConflict(programs) || canViolate?.(programs) === false)
     if (isVacuous || (named.length > 1 && !question.isSet('workload'))) question.require({ workload }, why)
     else question.choose({ workload }, why)
   }

@@ -54,6 +54,8 @@ export const questions: ModelQuestions<Settings> = {
 function requireProgress(question: Question<Settings>): void {
   const { constants: c, properties } = question
   if (properties.length > 0 && !properties.includes('available')) return
+  // With either setting, `available` does not exist, and the check is one of safety.
+  if ((question.isSet('isTimely') && !c.isTimely) || (question.isSet('maxLog') && c.maxLog === 0)) return
   question.require({ isTimely: true }, 'no election has to succeed if a timeout may occur at any moment')
   if (c.maxLog === 0) question.require({ maxLog: 1 }, 'a leader has to commit a request')
   if (c.maxTerm === 1) question.require({ maxTerm: 2 }, 'a second leader has to be elected')
