@@ -449,13 +449,17 @@ describe('a counterexample', () => {
       await define(aborting('refused', 'refused')).assert({ replay: saved })
     })
 
+    it('is reproduced if the store discards the earlier statements, and commits the later ones one by one', async () => {
+      const { anomalies } = await define(aborting('autocommitted', 'ignored')).check({ only })
+      expect(anomalies).toMatchObject([{ verdict: 'reproduced', reason: expect.stringContaining('a write of y, which is lost') }])
+    })
+
     const isRefusal = (error: unknown): boolean => (error as Error).message === 'lock timeout'
     it.each<readonly [string, object, string | null]>([
       ['refuses the rest', aborting('refused', 'refused'), null],
       ['rejects the rest with errors that are no refusals', { ...aborting('refused', 'refused'), isRefusal }, null],
       ['takes the commit for a rollback', aborting('refused', 'ignored'), null],
       ['rolls back only the statement', lockingStore('timeout'), 'T2: write x := 2'],
-      ['commits the later statements one by one', aborting('autocommitted', 'ignored'), 'T2: write z := 1'],
     ])('is prevented after all its steps if the store %s', async (_, spec, kept) => {
       const { anomalies, warnings } = await define(spec).check({ trace, only })
       expect(anomalies).toMatchObject([

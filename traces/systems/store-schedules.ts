@@ -29,8 +29,16 @@ const catalogue: readonly (readonly [name: string, violates: IsolationLevel, ...
   ['aborted-read', 'read-committed', 'w1x r2x a1 r2x c2', 'w1x w1x w1p a1 r2x c2', 'r1y w1x w2y c2 w1y c1'],
   ['intermediate-read', 'read-committed', 'w1x r2x w1x c1 c2'],
   ['circular-flow', 'read-committed', 'w1x w2y r1y r2x c1 c2'],
-  // The refusals are a lock timeout, a deadlock, and a conflict with a committed write.
-  ['write-after-abort', 'read-committed', 'w1x w2y w2x! t2 w2z c2 a1', 'w1x w2y w1y! w2x! w1z w2p c1 c2', 'r2y w1x c1 w2x! w2z c2'],
+  // The refusals are a lock timeout, a deadlock with either victim, and a conflict with a committed write. Only the loss of a write that no
+  // other transaction replaces can be seen.
+  [
+    'write-after-abort',
+    'read-committed',
+    'w1x w2y w2x! t2 w2z c2 a1',
+    'w1x w2y w2q w1y! w2x! w1z w2p c1 c2',
+    'w1x w1q w2y w1y! w2x! w1z w2p c1 c2',
+    'r2y w2y w1x c1 w2x! w2z c2',
+  ],
   ['own-write-missed', 'monotonic-atomic-view', 'r1x w1x r1x w2x c2 w1x r1x c1'],
   ['observed-vanishes', 'monotonic-atomic-view', 'w1x w1y c1 w2x r3x r3y w2y c2 c3', 'w1x w1y r2z c1 r2x r2y c2'],
   ['fuzzy-read', 'item-cut-isolation', 'r1x w2x c2 r1x c1', 'w2x r1x c2 r1x c1', 'r1x w2x c2 w3x c3 r1x c1'],

@@ -37,10 +37,22 @@ describe('the isolation of a store', () => {
     ['a rollback is an abort, but a pending commit is not', 'read-committed', readAfter('rollback'), readAfter('commit pending')],
     ['a refused statement aborts its transaction', 'read-committed', readAfter('write y 1 refused'), readAfter('commit')],
     [
-      'a refused commit undoes the writes after an ignored refusal, but a rollback need not',
+      'a refused commit undoes the writes after an ignored refusal',
       'read-committed',
       'T1 write y 1 ! refused, T1 write x 1, T1 commit refused, T2 read x =1, T2 commit',
+      'T1 write y 1 ! refused, T1 write x 1, T1 commit, T2 read x =1, T2 commit',
+    ],
+    [
+      'a rollback undoes the writes after an ignored refusal',
+      'read-committed',
       'T1 write y 1 ! refused, T1 write x 1, T1 rollback, T2 read x =1, T2 commit',
+      'T1 write y 1 ! refused, T1 write x 1, T1 rollback, T2 read x =100, T2 commit',
+    ],
+    [
+      'a write after an ignored refusal is not kept without the earlier ones',
+      'read-committed',
+      `T1 write x 1, T1 write p 1 ! refused, T1 write y 1, T1 commit, ${readFinally(100, 1)}`,
+      `T1 write x 1, T1 write p 1 ! refused, T1 write y 1, T1 commit, ${readFinally(1, 1)}`,
     ],
     [
       'the writes before an ignored refusal are atomic, but need not be committed',

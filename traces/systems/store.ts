@@ -209,7 +209,7 @@ function buildHistory(calls: readonly SystemCall[], existingKeys: readonly strin
     calls.filter(({ step }) => step.client !== undefined && step.client !== setupClient),
     ({ step }) => step.client ?? '',
   )
-  const parts = [...transactions].flatMap(([client, own]) => splitTransaction(client, own))
+  const parts = [...transactions].flatMap(([client, own]) => splitTransaction(client, own, (update) => isKeptIn(calls, update)))
   const events = parts.flatMap(({ process, calls: own, type, ended }): HistoryEvent<Value>[] => {
     const executed = own.flatMap(toMicroOperations)
     const requested = executed.map(([f, key, value]): Value => [f, key, f === 'r' ? null : value])
@@ -224,20 +224,29 @@ function buildHistory(calls: readonly SystemCall[], existingKeys: readonly strin
 /**
  * Divides a client's calls into the parts that must be atomic. That is the whole transaction, unless the client has ignored a refusal.
  *
- * A commit that is then refused must still have no effect. One that succeeds promises little. MySQL rolls back only the statement, and
- * PostgreSQL the whole transaction. After a deadlock, MySQL rolls back the earlier statements and commits each later one at once, so that
- * not even a rollback undoes it. Each of these parts therefore has an unknown outcome.
+ * A commit that is then refused must still have no effect. One that succeeds may have none either, as in PostgreSQL, or keep the
+ * accepted updates, as MySQL does after a timeout. The final reads tell which. A store that discards the earlier updates and commits each
+ * later one at once does neither. The refused updates have an unknown outcome.
+ * @param isKept whether the final reads show an update
  */
-function splitTransaction(client: string, calls: readonly SystemCall[]): readonly AtomicPart[] {
+function splitTransaction(client: string, calls: readonly SystemCall[], isKept: (update: SystemCall) => boolean): readonly AtomicPart[] {
   const last = calls.at(-1) as SystemCall
   const whole: AtomicPart = { process: client, calls, type: classifyEnd(last), ended: last.ended }
-  const refusal = calls.findIndex(isIgnoredRefusal)
-  if (refusal < 0 || (last.step.operation === 'commit' && whole.type === 'fail')) return [whole]
-  const updates = calls.slice(refusal).filter(({ step }) => step.operation === 'write' || step.operation === 'delete')
+  if (!calls.some(isIgnoredRefusal) || (last.step.operation === 'commit' && whole.type === 'fail')) return [whole]
+  const updates = calls.filter(({ step }) => step.operation === 'write' || step.operation === 'delete')
+  const accepted = updates.filter(({ outcome }) => outcome.kind === 'ok')
+  const type = last.step.operation === 'rollback' ? 'fail' : accepted.some(isKept) ? 'ok' : 'info'
   return [
-    { ...whole, calls: calls.slice(0, refusal), type: last.step.operation === 'rollback' ? 'fail' : 'info' },
-    ...updates.map((call, i): AtomicPart => ({ ...whole, process: `${client}.${i + 1}`, calls: [call], type: 'info' })),
+    { ...whole, calls: [calls[0] as SystemCall, ...accepted.filter((call) => call !== calls[0])], type },
+    ...updates
+      .filter((call) => !accepted.includes(call))
+      .map((call, i): AtomicPart => ({ ...whole, process: `${client}.${i + 1}`, calls: [call], type: 'info' })),
   ]
+}
+
+/** Returns whether the final reads show the value of a write. */
+function isKeptIn(calls: readonly SystemCall[], { step: { key, value } }: SystemCall): boolean {
+  return calls.some(({ step, outcome }) => step.client === observer && step.key === key && outcome.kind === 'ok' && outcome.value === value)
 }
 
 function isIgnoredRefusal({ step, outcome }: SystemCall): boolean {
@@ -246,12 +255,9 @@ function isIgnoredRefusal({ step, outcome }: SystemCall): boolean {
 
 /** Returns a warning if a transaction of a trace has committed without its refused statement, which `splitTransaction` allows. */
 function describePartialCommit(calls: readonly SystemCall[]): string | undefined {
-  const finalReads = calls.filter(({ step }) => step.client === observer)
-  const isKept = ({ key, value }: SystemStep): boolean =>
-    finalReads.some(({ step, outcome }) => step.key === key && outcome.kind === 'ok' && outcome.value === value)
   for (const refusal of calls.filter((call) => isIgnoredRefusal(call) && call.step.of !== undefined)) {
     const own = calls.filter((call) => call.step.client === refusal.step.client && call !== refusal)
-    const kept = own.find(({ step }) => isKept(step))
+    const kept = own.find((call) => isKeptIn(calls, call))
     if (kept !== undefined && own.at(-1)?.outcome.kind === 'ok')
       return `The store refused "${refusal.text}", but kept "${kept.text}". MySQL does so too, and it is no violation, but a client that ignores the error commits half a transaction.`
   }
