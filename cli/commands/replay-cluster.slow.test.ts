@@ -123,7 +123,7 @@ describe('replay without a trace', () => {
 
   it('does not check a skipped property of Raft', async () => {
     const { stdout } = await runCli(['replay', trace, '--on', forgetful, '--runs', '10', '--skip-property', 'electionSafety', '--json'])
-    expect(JSON.parse(stdout)).toMatchObject({ verdict: 'inconclusive', warnings: [expect.stringMatching(/skipped.*electionSafety/)] })
+    expect(JSON.parse(stdout)).toMatchObject({ verdict: 'inconclusive', untested: [expect.stringMatching(/skipped.*electionSafety/)] })
   })
 
   it("fails on a warning if the file's options say so", async () => {

@@ -5,6 +5,8 @@ import { createClusterError, createStepLocator, drawHtmlReport } from '../../api
 import { repeatRun, replayProtocolTrace } from '../../api/clusters/nearby-replay.ts'
 import { decodePlan } from '../../cluster/replay-string.ts'
 import type { FailedRun } from '../../cluster/search.ts'
+import { type Caveats, mergeCaveats } from '../../core/caveats.ts'
+import type { AcceptOptions } from '../../core/check-options.ts'
 import { pick } from '../../core/collections.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
@@ -19,12 +21,12 @@ import { commandLines } from '../output/next-commands.ts'
 import { driverOptions } from '../output/reproduce.ts'
 import { type ResultFlags, reportResult } from '../output/result.ts'
 import { verdictMarks } from '../output/summary.ts'
-import { warningsText } from '../output/warnings.ts'
+import { caveatsText, warningsText } from '../output/warnings.ts'
 import { withProgress } from '../output/with-progress.ts'
 import { attachDebugger } from './attach-debugger.ts'
 import type { LoadedTrace } from './trace-file.ts'
 
-export interface ClusterReplayFlags extends ResultFlags {
+export interface ClusterReplayFlags extends ResultFlags, AcceptOptions {
   readonly runs?: number
   readonly seed?: number
   readonly html?: string
@@ -33,14 +35,13 @@ export interface ClusterReplayFlags extends ResultFlags {
 }
 
 /** The result of a search or a repeated run. */
-interface ClusterReplayOutcome {
+interface ClusterReplayOutcome extends Caveats {
   readonly verdict: keyof typeof checkVerdicts
   readonly reason: string
   readonly otherProperty?: string
   readonly foundBy?: 'trace' | 'search'
   readonly failed?: FailedRun | undefined
   readonly runs: number
-  readonly warnings: readonly string[]
 }
 
 const checkVerdicts = { reproduced: 'violated', prevented: 'holds', inconclusive: 'inconclusive' } as const
@@ -55,7 +56,7 @@ export async function replayNearTrace(
   const driver = findFamilyDriver(cluster)
   if (driver === null)
     return runAndReport(cluster, [['trace', file]], flags, io, (settings) =>
-      replayProtocolTrace(applyFlags(cluster, flags), trace, { ...pick(flags, ['runs', 'seed', 'breakAt']), ...settings }),
+      replayProtocolTrace(applyFlags(cluster, flags), trace, { ...pick(flags, ['runs', 'seed', 'breakAt', 'accept']), ...settings }),
     )
   const [{ withDriverProcess }, { replayOnNodes }] = await Promise.all([
     import('../../traces/drivers/driver-process.ts'),
@@ -82,7 +83,6 @@ export function replayStringOnCluster(cluster: ClusterDescription, replay: strin
       reason: `${result.run.simulator.violation?.property} is violated`,
       failed: result,
       runs: result.runs,
-      warnings: [],
     }
   })
 }
@@ -113,7 +113,7 @@ async function runAndReport(
   if (outcome === null) return exitStatus.interrupted
 
   const { verdict, reason, otherProperty, foundBy, failed, runs } = outcome
-  const warnings = [...outcome.warnings, ...describeSkipped({ skipProperties: flags.skipProperty ?? [] })]
+  const caveats = mergeCaveats([outcome, { untested: describeSkipped({ skipProperties: flags.skipProperty ?? [] }) }])
   const error = failed && (await createClusterError(failed, undefined))
   const { property = null, replay = null, message: report = null } = error ?? {}
   const printing = textOptionsFor(io)
@@ -129,12 +129,12 @@ async function runAndReport(
   ]
   const debug = replay === null ? '' : commandLines([{ what: 'debug', command: `${commandText('replay', [], repeat)} --break-at STEP` }])
   const formatText = (): string =>
-    `${report === null ? '' : `${report}\n\n`}${renderLines(headline, printing.colour)}${warningsText(warnings, printing)}${debug}`
+    `${report === null ? '' : `${report}\n\n`}${renderLines(headline, printing.colour)}${caveatsText(caveats, printing)}${debug}`
   const save = async (): Promise<void> => {
     if (html === undefined) return
     if (failed === undefined) (json ? io.stderr : io.stdout).write(`no counterexample, so nothing was written to ${shellQuote(html)}\n`)
     else saveHtml(await drawHtmlReport(failed, commandText('replay', [], repeat)), html, json, io)
   }
-  const document = { target: name, verdict, reason, property, otherProperty, foundBy, runs, replay, report, warnings }
-  return reportResult({ verdict: checkVerdicts[verdict], warnings, document, formatText, save }, { json, failOnWarning }, io)
+  const document = { target: name, verdict, reason, property, otherProperty, foundBy, runs, replay, report, ...caveats }
+  return reportResult({ verdict: checkVerdicts[verdict], ...caveats, document, formatText, save }, { json, failOnWarning }, io)
 }

@@ -3,6 +3,8 @@
 import { canSkipProperty, findFamilyDriver, protocolModelNames, transactionsAdvice } from '../../api/clusters/description.ts'
 import { replayProtocolTrace } from '../../api/clusters/nearby-replay.ts'
 import { check, isUserError, type Model } from '../../checker/index.ts'
+import { acceptGaps, type Caveats, mergeCaveats } from '../../core/caveats.ts'
+import type { AcceptOptions } from '../../core/check-options.ts'
 import { countBy, pick, sortBy } from '../../core/collections.ts'
 import { badOption } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
@@ -24,11 +26,11 @@ import { commandLines } from '../output/next-commands.ts'
 import { type DriverFlags, driverOptions } from '../output/reproduce.ts'
 import { type ResultFlags, reportResult } from '../output/result.ts'
 import { verdictMarks } from '../output/summary.ts'
-import { warningsText } from '../output/warnings.ts'
+import { caveatsText } from '../output/warnings.ts'
 import { withProgress } from '../output/with-progress.ts'
 import { applyFlags } from './replay-cluster.ts'
 
-export interface KnownBugFlags extends DriverFlags, ResultFlags {
+export interface KnownBugFlags extends DriverFlags, ResultFlags, AcceptOptions {
   readonly model?: string
   readonly runs?: number
   readonly seed?: number
@@ -37,7 +39,7 @@ export interface KnownBugFlags extends DriverFlags, ResultFlags {
 }
 
 /** The result of replaying one trace. */
-interface KnownBugReplay {
+interface KnownBugReplay extends Caveats {
   readonly verdict: keyof typeof checkVerdicts
   readonly reason: string
   /** The property that the nodes violate, if it is not the trace's. */
@@ -47,7 +49,6 @@ interface KnownBugReplay {
   readonly foundBy?: 'trace' | 'search' | undefined
   /** The replay string of the violating run, if the nodes are those of `checkCluster`. */
   readonly replay?: string | undefined
-  readonly warnings: readonly string[]
 }
 
 /** The user's nodes. */
@@ -86,13 +87,13 @@ export async function replayKnownBugsOnCluster(cluster: ClusterDescription, flag
   const nodes = applyFlags(cluster, flags)
   const searches: OrdinarySearches = new Map()
   const replay: KnownBugTarget['replay'] = async (trace, signal) => {
-    const result = await replayProtocolTrace(nodes, trace, { ...pick(flags, ['runs', 'seed']), signal }, searches)
+    const result = await replayProtocolTrace(nodes, trace, { ...pick(flags, ['runs', 'seed', 'accept']), signal }, searches)
     return {
       verdict: result.verdict !== 'inconclusive' ? result.verdict : result.isOutOfScope ? 'skipped' : 'not-reached',
       ...pick(result, ['reason', 'otherProperty', 'foundBy']),
       violated: result.failed?.run.simulator.violation?.property,
       replay: result.run.replay,
-      warnings: [...result.warnings, ...describeSkipped({ skipProperties: flags.skipProperty ?? [] })],
+      ...mergeCaveats([result, { untested: describeSkipped({ skipProperties: flags.skipProperty ?? [] }) }]),
     }
   }
   return replayKnownBugs(
@@ -114,10 +115,10 @@ export function replayKnownBugsOnDriver(
   if (model === undefined) throw badOption('a driver does not name its protocol; add --model, such as --model raft, or give a trace')
   const session = new DriverSession(process, model)
   const replay: KnownBugTarget['replay'] = async (trace, signal) => {
-    const options = { ...pick(flags, ['runs', 'seed']), skipProperties: flags.skipProperty ?? [], signal }
+    const options = { ...pick(flags, ['runs', 'seed', 'accept']), skipProperties: flags.skipProperty ?? [], signal }
     const { result } = await replayInSession(session, trace, options)
     const verdict = result.verdict === 'reproduced' || result.verdict === 'prevented' ? result.verdict : 'not-reached'
-    return { verdict, reason: result.reason, otherProperty: result.otherProperty, warnings: [...warnings, ...result.warnings] }
+    return { verdict, reason: result.reason, otherProperty: result.otherProperty, ...mergeCaveats([{ warnings }, result]) }
   }
   const options = driverOptions({ ...flags, driver: process.options.driver })
   return replayKnownBugs(model, { name: session.driver.greeting.name, options, replay }, flags, io)
@@ -142,11 +143,20 @@ async function replayKnownBugs(modelName: string, target: KnownBugTarget, flags:
   const isInterrupted = rows.length < names.length
   const has = (verdict: KnownBugRow['verdict']): boolean => rows.some((row) => row.verdict === verdict)
   const verdict = has('reproduced') ? 'violated' : has('not-reached') || !has('prevented') || isInterrupted ? 'inconclusive' : 'holds'
-  const warnings = [...new Set(rows.flatMap((row) => row.warnings))]
-  const document = { model: model.name, target: target.name, verdict, bugs: rows.map(({ warnings: _, ...row }) => row), warnings }
+  const merged = mergeCaveats(rows.map((row) => (row.verdict === 'skipped' ? { ...row, gaps: [] } : row)))
+  // A row also warns of the entries of --accept that only other rows need.
+  const warnings = merged.warnings.filter((text) => !text.startsWith('--accept'))
+  const caveats = acceptGaps({ ...merged, warnings }, flags.accept, verdict === 'holds')
+  const document = {
+    model: model.name,
+    target: target.name,
+    verdict,
+    bugs: rows.map(({ gaps: _, untested: __, warnings: ___, ...row }) => row),
+    ...caveats,
+  }
   const formatText = (printing: TextOutputOptions): string =>
-    `${formatRows(model, target, rows, verdict, printing)}${warningsText(warnings, printing)}${formatCommands(model, target, rows, flags)}`
-  return reportResult({ verdict, warnings, isInterrupted, document, formatText }, flags, io)
+    `${formatRows(model, target, rows, verdict, printing)}${caveatsText(caveats, printing)}${formatCommands(model, target, rows, flags)}`
+  return reportResult({ verdict, ...caveats, isInterrupted, document, formatText }, flags, io)
 }
 
 function selectBugs({ name: model, bugs }: Model, { only, skip = [] }: KnownBugFlags): string[] {
@@ -161,7 +171,7 @@ function selectBugs({ name: model, bugs }: Model, { only, skip = [] }: KnownBugF
 async function replayBug(model: Model, name: string, target: KnownBugTarget, signal: AbortSignal): Promise<KnownBugRow> {
   const property = model.bugs[name]?.violates
   const { violations } = check(model, { bugs: [name], strategy: 'bfs', signal, ...(property !== undefined && { properties: [property] }) })
-  const skip = (reason: string): KnownBugRow => ({ name, property, verdict: 'not-reached', reason, warnings: [] })
+  const skip = (reason: string): KnownBugRow => ({ name, property, verdict: 'not-reached', reason })
   if (violations[0] === undefined) return skip('the model has no counterexample')
   try {
     return { name, property, ...(await target.replay(violations[0].trace, signal)) }

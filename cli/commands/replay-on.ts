@@ -2,6 +2,8 @@
 
 import { dirname, resolve } from 'node:path'
 import type { Verdict } from '../../checker/index.ts'
+import { type Caveats, formatCaveats, mergeCaveats } from '../../core/caveats.ts'
+import type { AcceptOptions } from '../../core/check-options.ts'
 import { countBy, pick } from '../../core/collections.ts'
 import { isUserError, thrownText, UserError } from '../../core/errors.ts'
 import { launcher } from '../../core/launcher.ts'
@@ -28,6 +30,7 @@ import { narrateRun } from '../../traces/replay/narrate-run.ts'
 import { recordedRun } from '../../traces/replay/recorded-run.ts'
 import type { RealRun } from '../../traces/replay/replayer.ts'
 import { ReusableTarget } from '../../traces/replay/reusable-target.ts'
+import { applyRunGaps } from '../../traces/replay/run-gaps.ts'
 import type { Scenario } from '../../traces/replay/scenario.ts'
 import { showRun } from '../../traces/replay/show-run.ts'
 import { scenarioOf, type Target } from '../../traces/replay/target.ts'
@@ -45,7 +48,7 @@ import { commandsAfterReplay } from '../output/next-commands.ts'
 import { silentProgress } from '../output/progress.ts'
 import { type DriverFlags, driverOptions } from '../output/reproduce.ts'
 import { type ResultFlags, reportResult } from '../output/result.ts'
-import { warningsText } from '../output/warnings.ts'
+import { caveatsText } from '../output/warnings.ts'
 import { attachDebugger } from './attach-debugger.ts'
 import { isCluster, isSystem, type TargetChoice, targetChoiceOptions, toTargetOptions } from './load-target.ts'
 import { superviseSteps } from './supervise-steps.ts'
@@ -58,7 +61,7 @@ export interface SelectionFlags {
   readonly schedules?: number
 }
 
-export interface TargetFlags extends TargetChoice, DriverFlags, ResultFlags, SelectionFlags {
+export interface TargetFlags extends TargetChoice, DriverFlags, ResultFlags, SelectionFlags, AcceptOptions {
   readonly model?: string
   readonly keep?: boolean
   readonly out?: string
@@ -86,12 +89,11 @@ interface TargetReplayRequest {
 }
 
 /** The runs of a trace, and what the report says besides their steps. */
-interface ReplayOutcome {
+interface ReplayOutcome extends Caveats {
   readonly runs: readonly RealRun[]
   /** The plan whose remaining steps are listed as not executed. */
   readonly scenario: Pick<Scenario, 'steps' | 'continuation'>
   readonly kept: string | null
-  readonly warnings: readonly string[]
   /** The replay string of a system's schedule, if the search has found that instead of the trace. */
   readonly replayString?: string | undefined
   /** Further fields of the JSON document. */
@@ -145,13 +147,13 @@ export async function runOnTarget(
     const runs = await runReplays({ target, ready, scenario, replayed, count: flags.runs ?? 1, supervise, breakAt }, signal)
     // Ctrl-C also reaches a server that is still starting, and stops it.
     if (runs.length === 0) return exitStatus.interrupted
-    const { warnings = [], ...details } = driver?.conclude() ?? {}
+    const { gaps, untested, warnings, ...details }: Caveats = driver?.conclude() ?? {}
     return await finish({
       runs,
       // A walk may take a different branch than the trace, so its remaining steps are omitted.
       scenario: replayed.trace.kind === 'path' ? { steps: [] } : scenario,
       kept: keep ? ready.where : null,
-      warnings: [...ready.warnings, ...warnings, ...warnOfMissedBreakpoint(runs.at(-1)?.steps ?? [], breakAt)],
+      ...mergeCaveats([ready, { gaps, untested, warnings }, { warnings: warnOfMissedBreakpoint(runs.at(-1)?.steps ?? [], breakAt) }]),
       details,
       log: ready.adapter instanceof ClusterAdapter ? ready.adapter.log : undefined,
     })
@@ -174,10 +176,10 @@ async function replayOnSystem(
   signal: AbortSignal,
 ): Promise<ReplayOutcome> {
   const runs: RealRun[] = []
-  const allWarnings = new Set<string>()
+  const caveats: Caveats[] = []
   let replayString: string | undefined
   do {
-    const { anomalies, warnings } = await system.check({
+    const { anomalies, untested, warnings } = await system.check({
       trace: replayed,
       signal,
       ...pick(flags, ['only', 'skip', 'schedules']),
@@ -187,16 +189,18 @@ async function replayOnSystem(
     })
     runs.push(anomalies[0]?.run as RealRun)
     replayString = anomalies[0]?.replay
-    for (const warning of warnings) allWarnings.add(warning)
+    caveats.push({ untested, warnings })
   } while (runs.length < (flags.runs ?? 1) && runs.at(-1)?.verdict !== 'inconclusive' && replayString === undefined)
-  return { runs, scenario: { steps: [] }, kept: null, warnings: [...allWarnings], replayString }
+  return { runs, scenario: { steps: [] }, kept: null, ...mergeCaveats(caveats), replayString }
 }
 
 /** Prints and saves the first run, or the first that disagrees with it. Returns the exit status. */
 function reportRuns(request: TargetReplayRequest, outcome: ReplayOutcome, isInterrupted: boolean, io: Io): Promise<number> {
-  const { runs, scenario, kept, warnings, details, replayString } = outcome
-  const first = runs[0] as RealRun
+  const { scenario, kept, details, replayString } = outcome
+  const runs = outcome.runs.map((one) => ({ ...one, ...applyRunGaps(one, request.flags.accept, outcome) }))
+  const first = runs[0] as (typeof runs)[number]
   const run = runs.find(({ verdict }) => verdict !== first.verdict) ?? first
+  const { gaps, untested, warnings } = run
   const recorded = recordedRun(run, scenario)
   const notes = [
     ...(runs.length > 1 ? [`${plural(runs.length, 'run')}: ${tallyText(runs)}`] : []),
@@ -212,10 +216,12 @@ function reportRuns(request: TargetReplayRequest, outcome: ReplayOutcome, isInte
     ...details,
     replay: replayString,
     kept,
+    gaps,
+    untested,
     warnings,
   }
   const formatText = (printing: TextOutputOptions): string =>
-    `${showRun(narrateRun(recorded, executionOf(request.replayed).steps), { width: printing.width, colours: printing.colour })}${warningsText(warnings, printing)}${notes.map((line) => `${line}\n`).join('')}`
+    `${showRun(narrateRun(recorded, executionOf(request.replayed).steps), { width: printing.width, colours: printing.colour })}${caveatsText(run, printing)}${notes.map((line) => `${line}\n`).join('')}`
   const verdict = run === first ? checkVerdicts[run.verdict] : 'inconclusive'
   return reportResult({ verdict, warnings, isInterrupted, document, formatText }, request.flags, io)
 }
@@ -301,7 +307,7 @@ function saveOutputs(
   { loaded: { file }, replayed, flags, canStop }: TargetReplayRequest,
   run: RealRun,
   recorded: RecordedRun,
-  { warnings, log }: ReplayOutcome,
+  { log }: ReplayOutcome,
   io: Io,
 ): string[] {
   const { out, record, html } = flags
@@ -325,7 +331,18 @@ function saveOutputs(
     const report = traceReport({ ...replayed, trace }, { command, next })
     const nodes = log === undefined ? null : drawClusterComparison(log, run)
     const views = [...(nodes === null ? [] : [nodesView(nodes)]), ...report.views]
-    saveText(reportHtml({ header: { ...report.header, warnings }, views }), html, io, '--html')
+    saveText(
+      reportHtml({
+        header: {
+          ...report.header,
+          warnings: [...formatCaveats({ gaps: run.gaps, untested: run.untested }, 'command'), ...(run.warnings ?? [])],
+        },
+        views,
+      }),
+      html,
+      io,
+      '--html',
+    )
     notes.push(`open ${shellQuote(html)} in a browser`)
   }
   return notes

@@ -5,6 +5,7 @@ import { findFamilyDriver, isNearbyReplay } from '../../api/clusters/description
 import type { Replay } from '../../api/traces.ts'
 import type { State, Verdict } from '../../checker/index.ts'
 import { isLiveness, modelForTrace } from '../../checker/internal.ts'
+import { acceptGaps } from '../../core/caveats.ts'
 import { badOption } from '../../core/errors.ts'
 import { launcher } from '../../core/launcher.ts'
 import { plural } from '../../core/text/quantities.ts'
@@ -18,8 +19,9 @@ import { findEditableProtocol } from '../../traces/replay/editable/vocabulary.ts
 import type { Io, TextOutputOptions } from '../io.ts'
 import { looksLikeFile } from '../loading/default-export.ts'
 import { addOptions } from '../options.ts'
-import { failOnWarningOption, reportResult } from '../output/result.ts'
+import { acceptOption, failOnWarningOption, reportResult } from '../output/result.ts'
 import { verdictMarks } from '../output/summary.ts'
+import { caveatsText } from '../output/warnings.ts'
 import { integerAtLeast, parseBytes, parseDuration, parseStepNumber, validatedText } from '../quantities.ts'
 import { breakAtOption } from './attach-debugger.ts'
 import { type Command, collect } from './command.ts'
@@ -38,7 +40,7 @@ type Flag = keyof Flags
 type ModeWithTrace = 'model' | 'target' | 'system' | 'cluster' | 'driverCluster' | 'nodeDriver' | 'implementationDriver'
 type ModeWithoutTrace = 'knownBugsOnDriver' | 'knownBugsOnCluster' | 'replayString' | 'catalogue'
 
-const commonFlags: readonly Flag[] = ['json', 'failOnWarning']
+const commonFlags: readonly Flag[] = ['json', 'failOnWarning', 'accept']
 const modelFlags: readonly Flag[] = [...commonFlags, 'model', ...specificationOptions]
 const nearbyFlags: readonly Flag[] = [...commonFlags, 'runs', 'seed', 'html']
 const knownBugFlags: readonly Flag[] = [...commonFlags, 'model', 'only', 'skip', 'runs', 'seed']
@@ -93,6 +95,7 @@ export const defineReplay: Command = (command, io, end) => {
     .option('--model <model>', 'model name or file (default: that of the trace, or else raft)')
     .option('--json', 'print the result as a single JSON document')
     .option(...failOnWarningOption)
+    .option(...acceptOption, collect)
   addOptions(command, targetChoiceOptions)
     .optionsGroup('On a real system:')
     .option('--runs <n>', 'number of runs, each from the initial state (default: 1, or more in a search near the trace)', integerAtLeast(1))
@@ -219,8 +222,10 @@ async function replayInModel(command: Commander, file: string, flags: Flags, io:
   validateFlags(command, replayModes.model)
   const replayed = replayLoaded(await loadTrace(readDocument(file, io.cwd), file, io.cwd, flags.model))
   if (replayed.trace.endsInError) repeatEvaluation(replayed)
-  const formatText = (printing: TextOutputOptions): string => formatReplay(replayed, file, printing)
-  return reportResult({ verdict: verdictOf(replayed), warnings: [], document: toJsonDocument(replayed), formatText }, flags, io)
+  const verdict = verdictOf(replayed)
+  const caveats = acceptGaps({}, flags.accept, verdict === 'holds')
+  const formatText = (printing: TextOutputOptions): string => formatReplay(replayed, file, printing) + caveatsText(caveats, printing)
+  return reportResult({ verdict, ...caveats, document: { ...toJsonDocument(replayed), ...caveats }, formatText }, flags, io)
 }
 
 /**
@@ -257,7 +262,6 @@ function toJsonDocument(replayed: Replay): Readonly<Record<string, unknown>> {
     ...(loop !== undefined && { loop, refused: refused ?? null }),
     part: finding?.part ?? null,
     message: finding?.message ?? null,
-    warnings: [],
   }
 }
 

@@ -1,14 +1,15 @@
 /** Checks real nodes without a guide. */
 import { type CheckOptions, check } from '../../checker/index.ts'
 import { checkOptionNames } from '../../checker/internal.ts'
+import { enforceFailOnWarning } from '../../core/caveats.ts'
 import { validateOptions } from '../../core/options.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { type DriverCommand, withDriverProcess } from './driver-process.ts'
 import type { PropertySelection } from './property-selection.ts'
 import { type DriverCheckResult, DriverSession } from './session.ts'
 
-/** The options of `check` that `checkDriver` does not accept. `failOnWarning` would fail every pass, since each warns of its bounds. */
-const unsupported = ['bugs', 'journal', 'walked', 'walkThread', 'symmetry', 'requireExhaustive', 'failOnWarning'] as const
+/** The options of `check` that `checkDriver` does not accept. */
+const unsupported = ['bugs', 'journal', 'walked', 'walkThread', 'symmetry', 'requireExhaustive'] as const
 const optionNames = [
   'driver',
   'cwd',
@@ -21,7 +22,7 @@ const optionNames = [
 export interface DriverCheckOptions
   extends DriverCommand,
     Pick<PropertySelection, 'skipProperties'>,
-    Omit<CheckOptions, 'bugs' | 'journal' | 'walked' | 'walkThread' | 'symmetry' | 'requireExhaustive' | 'failOnWarning'> {}
+    Omit<CheckOptions, 'bugs' | 'journal' | 'walked' | 'walkThread' | 'symmetry' | 'requireExhaustive'> {}
 
 /**
  * Explores every path of a cluster of real nodes within the budgets in `constants`. Without a strategy or budgets, it first simulates
@@ -34,14 +35,16 @@ export interface DriverCheckOptions
  */
 export function checkDriver(model: string, options: DriverCheckOptions): Promise<DriverCheckResult> {
   validateOptions('checkDriver', options, optionNames)
-  const { driver: _, cwd: __, driverTimeoutMs: ___, ...checkOptions } = options
-  return withDriverProcess(options, (process) => {
+  const { driver: _, cwd: __, driverTimeoutMs: ___, failOnWarning: ____, ...checkOptions } = options
+  return withDriverProcess(options, async (process) => {
     const session = new DriverSession(process, model)
     const onRun = (done: number, total: number, unit: string): void => options.onProgress?.(`simulating: ${done} of ${plural(total, unit)}`)
-    return session.check(
+    const result = await session.check(
       checkOptions,
       (bounded) => check(session.model, bounded),
       (simulated) => session.simulate({ ...simulated, onRun }),
     )
+    if (result.verdict === 'holds') enforceFailOnWarning('checkDriver', result, options)
+    return result
   })
 }

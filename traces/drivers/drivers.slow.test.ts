@@ -30,7 +30,7 @@ describe('checkDriver', () => {
   it('states its bounds, and that it trusts keys only if they merged states', async () => {
     const keyed = await checkDriver('raft', { driver: electionDriver(), constants: small })
     const keyless = await checkDriver('raft', { driver: electionDriver('no-key'), constants: small })
-    expect(keyed.warnings.join('\n')).toMatch(/bounds: servers=2.*elections=2[\s\S]*trusts the driver's state keys/)
+    expect(keyed.untested.join('\n')).toMatch(/bounds: servers=2.*elections=2[\s\S]*trusts the driver's state keys/)
     expect([keyless.verdict, keyless.driver.trustsKeys]).toEqual(['holds', false])
     expect(keyless.distinct).toBeGreaterThan(keyed.distinct)
   })
@@ -131,9 +131,10 @@ describe('replayOnDriver', () => {
     const driver = electionDriver('node-2-waits', ...switches)
     expect(await replayOnDriver(forgottenVote, { driver, runs: 20 })).toMatchObject({
       verdict: 'not-reproduced',
-      reason: expect.stringContaining("no run reached the trace's decisive step"),
+      gaps: [{ name: 'event-not-reached', isAccepted: false }],
       limit: null,
     })
+    expect((await replayOnDriver(forgottenVote, { driver, runs: 20, accept: ['event-not-reached'] })).verdict).toBe('prevented')
   })
 
   it("tells another violation from the trace's", async () => {

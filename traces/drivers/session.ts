@@ -8,10 +8,11 @@ import {
   program,
   type Trace,
 } from '../../checker/index.ts'
-import { selectConstants, summarizeCheck } from '../../checker/internal.ts'
+import { applyGaps, selectConstants, summarizeCheck } from '../../checker/internal.ts'
 import { describeSample, type RunSample } from '../../cluster/engine/sample.ts'
 import { clock } from '../../core/clock.ts'
 import { memoize, pick } from '../../core/collections.ts'
+import { createGap } from '../../core/gaps.ts'
 import { plural } from '../../core/text/quantities.ts'
 import type { TraceDocument } from '../document/format.ts'
 import { replay } from '../document/replay.ts'
@@ -150,7 +151,9 @@ export class DriverSession {
     simulate: SimulationRunner = this.simulate,
   ): Promise<DriverCheckResult> {
     const properties = resolveSelection(this.model, options)
-    const { seed: _, walks: __, skipProperties: ___, ...bounded } = options
+    const { seed: _, walks: __, skipProperties: ___, ...given } = options
+    // A search would warn that it has none of the gaps which are added to its result afterwards.
+    const bounded = { ...given, accept: options.accept?.filter((name) => !/^(untested-property|always-refused):/.test(name)) ?? [] }
     if (!this.simulates(options))
       return this.#confirmResult(await search({ strategy: 'bfs', ...bounded, ...pick(options, ['seed', 'walks']), properties }), options)
 
@@ -186,7 +189,7 @@ export class DriverSession {
   /** Confirms the traces of a check, and adds the assumptions on which a passing verdict rests. */
   async #confirmResult(
     found: CheckResult,
-    selection: PropertySelection,
+    options: PropertySelection & Pick<CheckOptions, 'accept'>,
     simulated: FamilySimulation | null = null,
     outcomes: readonly FaultSearchOutcome[] = [],
   ): Promise<DriverCheckResult> {
@@ -204,22 +207,16 @@ export class DriverSession {
     const isClean = result.verdict !== 'violated'
     const untested = [
       ...result.untested,
-      ...(isClean ? [...describeSkipped(selection), ...this.describeSparedEvents(result.constants), ...describeCutShort(outcomes)] : []),
-    ]
-    const warnings = [
-      ...result.warnings,
+      ...(isClean ? [...describeSkipped(options), ...this.describeSparedEvents(result.constants), ...describeCutShort(outcomes)] : []),
       ...(result.verdict === 'holds' ? this.#describeAssumptions(result) : []),
       ...(simulated !== null && isClean
         ? [[...describeSample(simulated.sample), ...describeWalks(simulated), ...describeExhausted(outcomes)].join(' ')]
         : []),
       ...(simulated?.limit === 'time' ? ['The simulation stopped early, at half of the time limit.'] : []),
     ]
+    const judged = applyGaps({ ...result, violations, properties, untested }, options.accept)
     return summarizeCheck({
-      ...result,
-      violations,
-      properties,
-      warnings,
-      untested,
+      ...judged,
       driver: {
         name: greeting.name,
         calls,
@@ -237,18 +234,24 @@ export class DriverSession {
     )
     if (unobservable.length === 0) return result
     const properties = Object.fromEntries(Object.entries(result.properties).filter(([name]) => !unobservable.includes(name)))
-    const reason = `the driver does not report what ${unobservable.join(' and ')} would check`
+    const gaps = unobservable.map((subject) =>
+      createGap('untested-property', {
+        subject,
+        cause: `The driver does not report what ${subject} would check.`,
+        remedy: 'Add it to "state" in the replies.',
+      }),
+    )
     return {
       ...result,
       properties,
       unchecked: [...result.unchecked, ...unobservable],
-      ...(result.verdict === 'holds' && isVacuous(properties) && { verdict: 'inconclusive', reason }),
+      ...(result.verdict === 'holds' && isVacuous(properties) && { gaps: [...result.gaps, ...gaps] }),
     }
   }
 
   /**
-   * Marks a property as inconclusive if nothing exercised it. The whole check is inconclusive if that leaves only `noFailure` and
-   * witnesses, or if no election succeeded.
+   * Marks a property as inconclusive if nothing exercised it. That is a gap if it leaves only `noFailure` and witnesses, or if no election
+   * succeeded.
    */
   #markUntested(result: CheckResult, tested: ReadonlySet<string>): CheckResult {
     if (result.verdict !== 'holds') return result
@@ -258,8 +261,11 @@ export class DriverSession {
     const properties = { ...result.properties }
     for (const [name, reason] of untested)
       properties[name] = { ...(properties[name] as PropertyResult), verdict: 'inconclusive', message: `not tested: ${reason}` }
-    const decisive = untested.find(([name]) => isVacuous(properties) || (name === 'electionSafety' && wasTaken('election')))
-    return { ...result, properties, ...(decisive && { verdict: 'inconclusive', reason: `${decisive[0]} was not tested: ${decisive[1]}` }) }
+    const decisive = untested.filter(([name]) => isVacuous(properties) || (name === 'electionSafety' && wasTaken('election')))
+    const gaps = decisive.map(([subject, reason]) =>
+      createGap('untested-property', { subject, cause: `${subject} was not tested: ${reason}.` }),
+    )
+    return { ...result, properties, gaps: [...result.gaps, ...gaps] }
   }
 
   /**
@@ -285,7 +291,7 @@ export class DriverSession {
     const keys = "The search trusts the driver's state keys: a key that omits hidden state can hide a violation."
     return [
       `The verdict covers only these bounds: ${bounds.join(', ')}.`,
-      ...(unused.length > 0 ? [`These actions were never enabled, and so are untested: ${unused.join(', ')}.`] : []),
+      ...(unused.length > 0 ? [`These actions were never enabled: ${unused.join(', ')}.`] : []),
       ...(this.driver.hasMerged ? [keys] : []),
     ]
   }

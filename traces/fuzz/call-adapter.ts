@@ -5,12 +5,15 @@ import { isUserError, type Json, UserError } from '../../checker/index.ts'
 import { blameModel } from '../../checker/internal.ts'
 import { type CanonicalKey, createCanonicalKey, isPlainContainer } from '../../core/canonical-key.ts'
 import { thrownText } from '../../core/errors.ts'
+import { createGap, type Gap } from '../../core/gaps.ts'
 import { plain } from '../../core/json.ts'
 import { locateFrameFolders } from '../../core/package-folders.ts'
 import { type Frame, framesOf } from '../../core/stack-frames.ts'
+import { joinWithAnd } from '../../core/text/quantities.ts'
 import { type Breakpoint, createPause, enterDirectly } from '../../runtime/breakpoint.ts'
 import type { OperationResult, StepResult } from '../../servers/operation-result.ts'
 import type { Adapter, Capability, RealStep } from '../replay/adapter.ts'
+import { PendingRequests } from './pending-requests.ts'
 import { VirtualTime } from './virtual-time.ts'
 
 export interface CalledSystem {
@@ -31,6 +34,10 @@ export class CallAdapter implements Adapter {
   readonly capabilities: ReadonlySet<Capability> = new Set(['operation'] as const)
   readonly #called: CalledSystem
   readonly #time: VirtualTime
+  readonly #requests: PendingRequests = new PendingRequests()
+  readonly #gaps: Gap[] = []
+  /** The operation of the latest step. */
+  #operation = ''
   /** The running system, wrapped in an object because `start` may return any value, including null. */
   #running: { readonly system: unknown } | null = null
 
@@ -41,13 +48,32 @@ export class CallAdapter implements Adapter {
   }
 
   async setup(): Promise<void> {
+    this.#requests.watch()
     this.#running = { system: await this.#callHook(() => this.#called.start()) }
   }
 
   async step(step: RealStep, breakpoint?: Breakpoint): Promise<StepResult> {
     if (step.kind !== 'operation' || this.#running === null)
       throw new Error(`${this.name} supports only operation steps, and only after setup`)
+    this.#operation = step.operation
+    this.#requests.forget()
     return { outcome: await this.#call(this.#running.system, step.operation, step.argument as readonly never[], breakpoint), completed: [] }
+  }
+
+  async observeAgain(value: Json): Promise<Json> {
+    const { see } = this.#called
+    if (see === undefined || this.#running === null) return value
+    const isVirtual = await this.#time.runDeferred()
+    const unanswered = isVirtual ? [] : await this.#requests.awaitReplies()
+    if (unanswered.length > 0) {
+      const cause = `${this.#operation} seems to have had no effect, but its request to ${joinWithAnd(unanswered)} got no reply.`
+      this.#gaps.push(createGap('pending-requests', { cause, remedy: 'Await it in the action, unless it only waits for work.' }))
+    }
+    return { ...(value as Readonly<Record<string, Json>>), seen: await this.#see(see, this.#running.system) }
+  }
+
+  listGaps(): readonly Gap[] {
+    return this.#gaps
   }
 
   /** Stops the system and starts a new one. */
@@ -62,7 +88,7 @@ export class CallAdapter implements Adapter {
     try {
       await this.#stop()
     } finally {
-      await this.#time.close()
+      await this.#time.close().finally(() => this.#requests.close())
     }
   }
 
@@ -95,11 +121,13 @@ export class CallAdapter implements Adapter {
       kind: 'ok',
       value: {
         ...(call.isCompared && { returned: toPlainJson(returned, `${this.name}: the result of ${operation}`) }),
-        ...(see !== undefined && {
-          seen: await this.#callHook(async () => toPlainJson(await see(system), `${this.name}: the result of see.real`)),
-        }),
+        ...(see !== undefined && { seen: await this.#see(see, system) }),
       },
     }
+  }
+
+  #see(see: (system: unknown) => unknown, system: unknown): Promise<Json> {
+    return this.#callHook(async () => toPlainJson(await see(system), `${this.name}: the result of see.real`))
   }
 }
 

@@ -20,11 +20,6 @@ export interface CallStep extends PlannedStep {
   readonly mayShareCall?: (other: Pick<AdaptedTransition, 'action' | 'process'>) => boolean
   /** Compares an observed value with the model, if the two can match without being equal. It replaces `allowed` and `refusals`. */
   readonly compare?: (observed: Json) => StepMismatch | null
-  /**
-   * Returns whether an observed value shows that the system declined the call, because it differs from the value in the counterexample. It
-   * is present only if the model now disables this call.
-   */
-  readonly isDeclined?: (observed: Json) => boolean
   /** Returns the system's own property that an observed value violates, if the system has such properties. */
   readonly findViolation?: (observed: Json) => ObservedViolation | undefined
 }

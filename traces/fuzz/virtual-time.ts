@@ -18,6 +18,9 @@ import { nextTurn } from '../../runtime/real-time.ts'
 /** The virtual time and the number of timers after which a call counts as waiting for something else. A heartbeat alone never ends. */
 const waitLimits = { ms: 2 ** 31, advances: 100_000 } as const
 
+/** The longest timer that counts as deferred work of a call, such as the flush of a batch. */
+const deferralMs = 100
+
 /** The functions that involve a real clock, but that the scheduler does not report, because it has no order to control for them. */
 const unreportedIo: readonly (readonly [owner: object, names: readonly string[]])[] = [
   [fs, ['openSync', 'writeFileSync', 'appendFileSync', 'mkdirSync', 'mkdtempSync', 'statSync', 'lstatSync', 'fstatSync']],
@@ -59,6 +62,12 @@ export class VirtualTime {
       run.release()
     }
     return result
+  }
+
+  /** Runs the work that the calls have deferred briefly. Resolves with whether time is still virtual, so that no real I/O is in flight. */
+  async runDeferred(): Promise<boolean> {
+    if (!this.#isReal) await this.call(() => new Promise((resolve) => setTimeout(resolve, deferralMs)))
+    return !this.#isReal
   }
 
   /** Discards the virtual timers of the current instance. The next call starts a new clock. */

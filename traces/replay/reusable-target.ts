@@ -1,6 +1,8 @@
 /** Reuses an open target across runs. The adapter is reset between runs if possible, and reopened otherwise. */
 import { isUserError, type Json, UserError } from '../../checker/index.ts'
+import { mergeCaveats } from '../../core/caveats.ts'
 import { thrownText } from '../../core/errors.ts'
+import type { Gap } from '../../core/gaps.ts'
 import { badHistoryOption } from '../../core/history-options.ts'
 import { canonicalKey } from '../../core/json.ts'
 import { validateOptions } from '../../core/options.ts'
@@ -30,6 +32,8 @@ export class ReusableTarget {
   readonly #options: TargetOptions
   #open: CachedTarget | null = null
   readonly #warnings = new Set<string>()
+  /** The gaps of the adapters that have been closed. */
+  #gaps: readonly Gap[] = []
   #openings = 0
 
   constructor(target: Target, options: TargetOptions, called: string = target.name) {
@@ -47,6 +51,11 @@ export class ReusableTarget {
   /** The warnings of every opening so far, without duplicates. */
   get warnings(): readonly string[] {
     return [...new Set([...this.#warnings, ...(this.#open?.adapter.listWarnings?.() ?? [])])]
+  }
+
+  /** The gaps of every opening so far, without duplicates. */
+  get gaps(): readonly Gap[] {
+    return mergeCaveats([{ gaps: this.#gaps }, { gaps: this.#open?.adapter.listGaps?.() }]).gaps
   }
 
   /** The adapter of the latest run, until the target is closed. */
@@ -102,6 +111,7 @@ export class ReusableTarget {
   async close(): Promise<void> {
     const open = this.#open
     for (const warning of this.warnings) this.#warnings.add(warning)
+    this.#gaps = this.gaps
     this.#open = null
     try {
       await open?.adapter.teardown()

@@ -8,7 +8,9 @@ import type { NodeHost } from '../../cluster/node-host.ts'
 import type { AnyClusterOptions, ClusterResult } from '../../cluster/options.ts'
 import { type ClusterSearch, type FailedRun, searchCluster, withClusterSearch } from '../../cluster/search.ts'
 import type { UserWorkload } from '../../cluster/user-workload.ts'
+import { type MergedCaveats, mergeCaveats } from '../../core/caveats.ts'
 import { isUserError } from '../../core/errors.ts'
+import { createGap, type Gap } from '../../core/gaps.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { RandomStream } from '../../core/random-stream.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
@@ -36,29 +38,42 @@ export interface TraceGuide {
   readonly isOutOfScope?: boolean
   /** A part of the trace that the runs lack. They may still find a violation, but cannot show that it is prevented. */
   readonly omission?: string | undefined
-  /** Whether the search ends with loose runs, which depart further from the trace. */
-  readonly hasLooseRuns?: boolean
+  /**
+   * The trace's decisive event, as a clause, if the guide cannot tell how far the nodes have followed the trace's steps. The search then
+   * ends with loose and forced runs.
+   */
+  readonly event?: string
   /** Present if the trace begins with a primary. Resolves with `undefined` if the nodes have none. */
   readonly findOpening?: ((rehearse: Rehearse) => Promise<Opening | undefined>) | undefined
-  /** Makes one run on started nodes. Resolves with `undefined` if the guide cannot tell how far they have followed the trace. */
+  /** Makes one run on started nodes. Resolves with `followed` if it is known to contain the decisive event, or all steps. */
   steer(
     steering: Steering,
     run: UserWorkload,
     search: ClusterSearch,
     random: RandomStream,
-    isLoose: boolean,
-    opening: Opening | undefined,
+    setting: RunSetting,
   ): Promise<MissedStep | 'followed' | undefined>
+}
+
+interface RunSetting {
+  /** A `loose` run departs further from the trace than a `strict` one. A `forced` run aims only at the decisive event. */
+  readonly style: 'strict' | 'loose' | 'forced'
+  /** The number of forced runs before this one. */
+  readonly attempt: number
+  readonly opening: Opening | undefined
 }
 
 /** The first step of a trace that a run has not taken. */
 export interface MissedStep {
   readonly step: number
-  /** @param untested the properties that no run has tested */
+  /**
+   * Returns a sentence without a final stop.
+   * @param untested the properties that no run has tested
+   */
   describe(untested: ReadonlyMap<string, string>): string
 }
 
-export interface NearbyReplay {
+export interface NearbyReplay extends MergedCaveats {
   readonly verdict: 'reproduced' | 'prevented' | 'inconclusive'
   /** The explanation of the verdict, as a sentence without a final stop. */
   readonly reason: string
@@ -69,7 +84,6 @@ export interface NearbyReplay {
   readonly failed?: FailedRun
   /** The number of runs near the trace. */
   readonly runs: number
-  readonly warnings: readonly string[]
 }
 
 /** The results of the ordinary search by the number of nodes, which the replays on one cluster can share. A string is its error. */
@@ -79,14 +93,17 @@ export type OrdinarySearches = Map<number | undefined, Promise<ClusterResult | F
 type NearbyPass = ReturnType<ClusterSearch['concludeSteering']> & {
   readonly runs: number
   readonly faithfulRuns: number
+  /** Present if no run is faithful. */
+  readonly gap: Gap | undefined
   /** The reason why the runs do not cover the trace. */
   readonly shortfall: string | undefined
 }
 
 /** The default budgets. They are counted, so that a verdict does not depend on the machine. */
 const budget = { runs: 250, events: 150_000 } as const
-/** The factor by which loose runs extend those budgets. They come last, because the others find most bugs more often. */
-const looseFactor = 1.5
+/** The multiples of those budgets at which the loose and the forced runs end. The strict runs come first, since they find most bugs soonest. */
+const extents = { loose: 1.5, forced: 1.8 } as const
+const minForcedRuns = 20
 /** The shares of its default budget that the ordinary search gets. Programs are slow, and `checkCluster` rarely lets them use all of it. */
 const ordinaryShares = { programs: 0.03, others: 0.2 } as const
 /** The number of runs for which the search goes on looking for the trace's property, once it has seen another violation. */
@@ -112,7 +129,7 @@ export async function replayNearby(
       foundBy,
       failed: { ...failed, notes },
       runs,
-      warnings: [],
+      ...mergeCaveats([]),
     }
   }
   const nearby = await withHost(createHost, (host) =>
@@ -127,21 +144,30 @@ export async function replayNearby(
   const ordinary = await getOrMake(searches, options.nodes, () => withHost(createHost, (host) => searchOrdinarily(guide, options, host)))
   if (typeof ordinary === 'object' && 'run' in ordinary) return describeFailure(ordinary, 'search', runs)
   const warnings = [...new Set([nearby, ordinary].flatMap((search) => (typeof search === 'string' ? [] : search.warnings)))]
-  const conclude = (verdict: NearbyReplay['verdict'], reason: string): NearbyReplay => ({ verdict, reason, runs, warnings })
+  const conclude = (verdict: NearbyReplay['verdict'], reason: string, gaps: readonly Gap[] = []): NearbyReplay => ({
+    verdict,
+    reason,
+    runs,
+    gaps,
+    untested: [],
+    warnings,
+  })
   if (typeof nearby === 'string') return conclude('inconclusive', nearby)
-  const { faithfulRuns } = nearby
-  const gap = nearby.shortfall ?? guide.omission ?? findMissingFault(trace, options)
-  if (gap !== undefined || typeof ordinary === 'string') return conclude('inconclusive', gap ?? String(ordinary))
-  const followed = faithfulRuns === 0 ? '' : `, of which ${formatCount(faithfulRuns)} took all of its steps`
+  const { faithfulRuns, gap } = nearby
+  const obstacle = nearby.shortfall ?? guide.omission ?? findMissingFault(trace, options)
+  if (obstacle !== undefined || typeof ordinary === 'string') return conclude('inconclusive', obstacle ?? String(ordinary), gap && [gap])
+  const feat = guide.event === undefined ? 'took all of its steps' : 'forced its decisive event'
+  const followed = faithfulRuns === 0 ? '' : `, of which ${formatCount(faithfulRuns)} ${feat}`
   const coverage = `no violation in ${plural(runs, 'run')} near the trace${followed}, or in ${plural(ordinary.runs, 'random run')}`
   if (!hasViolation(trace)) return conclude('inconclusive', `${coverage}, but the trace has no violation to prevent`)
   // Only the ordinary search finds out whether anything that the user's own properties read ever changes.
   const isVacuous = (name: string): boolean => name in { ...options.always, ...options.eventually } && ordinary.untested.includes(name)
-  if (guide.properties.some((name) => nearby.tested.includes(name) && !isVacuous(name))) return conclude('prevented', coverage)
+  if (guide.properties.some((name) => nearby.tested.includes(name) && !isVacuous(name)))
+    return conclude('prevented', coverage, gap && [gap])
   const [cause = `the options do not check it${guide.remedy === undefined ? '' : `; ${guide.remedy}`}`] = guide.properties.flatMap(
     (name) => (isVacuous(name) ? `nothing that ${name} reads was seen to change` : (nearby.untested.get(name) ?? [])),
   )
-  return conclude('inconclusive', `${trace.property}, which the trace violates, was not tested: ${cause}`)
+  return conclude('inconclusive', `${trace.property}, which the trace violates, was not tested: ${cause}`, gap && [gap])
 }
 
 /** A program's modules belong to the sandbox that has loaded them, so each search needs a host of its own. */
@@ -179,7 +205,7 @@ async function searchNearTrace(
   options: AnyClusterOptions,
   search: ClusterSearch,
 ): Promise<NearbyPass | { readonly failed: FailedRun; readonly runs: number }> {
-  const factor = guide.hasLooseRuns ? looseFactor : 1
+  const factor = guide.event === undefined ? 1 : extents.forced
   const { seed = 1, latencyMs = 10, runs: maxRuns = factor * budget.runs } = options
   const maxEvents = options.runs === undefined ? factor * budget.events : Number.POSITIVE_INFINITY
   const { tested, untested } = search.concludeSteering()
@@ -190,11 +216,16 @@ async function searchNearTrace(
   let furthest: MissedStep | undefined
   /** The latest opening that has worked, and the seed of its rehearsal. */
   let rehearsed: (Opening & { readonly seed: number }) | undefined
-  let [runs, faithfulRuns, events] = [0, 0, 0]
-  const hasBudget = (): boolean => runs < Math.min(maxRuns, (other?.index ?? maxRuns) + runsAfterOtherViolation) && events < maxEvents
+  let [runs, forcedRuns, faithfulRuns, events] = [0, 0, 0, 0]
+  // The last strict or loose run may use up the events of the forced ones.
+  const hasEvents = (): boolean => events < maxEvents || (guide.event !== undefined && forcedRuns < minForcedRuns)
+  const hasBudget = (): boolean => runs < Math.min(maxRuns, (other?.index ?? maxRuns) + runsAfterOtherViolation) && hasEvents()
   while (hasBudget() && !(runs > 0 && search.isOverdue)) {
     const index = runs++
-    const isLoose = factor * index >= maxRuns || factor * events >= maxEvents
+    const extent = Math.max((factor * index) / maxRuns, (factor * events) / maxEvents)
+    const isForced = guide.event !== undefined && (extent >= extents.loose || (runs === maxRuns && forcedRuns === 0))
+    const style = isForced ? 'forced' : extent >= 1 ? 'loose' : 'strict'
+    const attempt = isForced ? forcedRuns++ : 0
     const random = new RandomStream(seed, index)
     const plan = { seed: random.below(2 ** 31), nodes: search.size, latencyMs, quietMs: 100 * latencyMs, steps: [], schedule: [], focus }
     const startRun: Rehearse = (policy) =>
@@ -208,7 +239,7 @@ async function searchNearTrace(
     }
     if (rehearsed?.settleMs) plan.seed = rehearsed.seed
     const { simulator } = await startRun(async (steering, run) => {
-      const progress = await guide.steer(steering, run, search, random, isLoose, rehearsed)
+      const progress = await guide.steer(steering, run, search, random, { style, attempt, opening: rehearsed })
       if (progress === 'followed') faithfulRuns++
       else if (progress !== undefined && progress.step > (furthest?.step ?? 0)) furthest = progress
     })
@@ -225,11 +256,12 @@ async function searchNearTrace(
   const failing = guide.requiredCalls.find((name) => coverage.failingCalls.has(name))
   const shortfall = hasBudget()
     ? `the time limit ended the search after ${plural(runs, 'run')}; raise timeMs`
-    : faithfulRuns === 0 && furthest !== undefined
-      ? furthest.describe(coverage.untested)
-      : failing && `the call ${failing} never succeeded: ${coverage.failingCalls.get(failing)}`
+    : failing && `the call ${failing} never succeeded: ${coverage.failingCalls.get(failing)}`
   const lacksPrimary = guide.findOpening !== undefined && rehearsed === undefined
-  return { ...coverage, runs, faithfulRuns, shortfall: shortfall ?? (lacksPrimary ? noPrimary : undefined) }
+  const miss =
+    furthest?.describe(coverage.untested) ?? `No run had the trace's decisive event, in which ${guide.event ?? 'all steps are taken'}`
+  const gap = faithfulRuns === 0 ? createGap('event-not-reached', { cause: `${miss}.` }) : undefined
+  return { ...coverage, runs, faithfulRuns, gap, shortfall: shortfall ?? (lacksPrimary ? noPrimary : undefined) }
 }
 
 /** Runs a part of the search of `checkCluster`. Returns its error as text if it has tested too little to pass. */

@@ -5,10 +5,12 @@ import { badOption } from '../../core/errors.ts'
 import { joinWithAnd, plural } from '../../core/text/quantities.ts'
 import type { TraceDocument } from '../document/format.ts'
 import { guaranteeOfProperty, sessionProperties } from '../replay/guarantees.ts'
+import { findOutsiders } from './cluster-controls.ts'
+import { findDecisiveEvent, forceEvent } from './decisive-events.ts'
 import { findOpening, type WriteCall } from './first-primary.ts'
 import type { TraceGuide } from './nearby-search.ts'
 import { planners, type Script } from './protocol-phases.ts'
-import { findOutsiders, steerScript } from './protocol-policy.ts'
+import { steerScript } from './protocol-policy.ts'
 
 /** The properties whose violation clients see as a lost write, and those that they see as replicas that disagree. */
 const losses: readonly string[] = ['durability', 'durable', 'noResurrection', 'onePrimary']
@@ -50,6 +52,7 @@ export function createProtocolGuide(trace: TraceDocument, options: AnyClusterOpt
     nodes: callers.get('write') ?? [],
     listClients: (steering) => findOutsiders({ steering, callers }, script),
   }
+  const event = findDecisiveEvent(trace, script)
   return {
     // The clients of a master may be programs without an entry, which do not count.
     nodes: clientCall !== undefined && options.programs !== undefined ? 1 : nodes,
@@ -62,10 +65,14 @@ export function createProtocolGuide(trace: TraceDocument, options: AnyClusterOpt
       ? 'the trace needs a node that loses its disk, which checkCluster does not simulate; replay it on a node driver'
       : undefined,
     isOutOfScope: losesDisk || isUnclaimed,
-    hasLooseRuns: true,
+    event: event.text,
     findOpening: script.hasPrimary && names.has('write') ? (rehearse) => findOpening(rehearse, write) : undefined,
-    steer: (steering, _, { faults }, random, isLoose, opening) =>
-      steerScript({ steering, faults, callers, names, opening }, script, random, isLoose).then(() => undefined),
+    async steer(steering, { history }, { faults }, random, { style, attempt, opening }) {
+      const cluster = { steering, faults, callers, names, opening, history }
+      if (style === 'forced') return (await forceEvent(event, cluster, script, random, attempt)) ? 'followed' : undefined
+      await steerScript(cluster, script, random, style === 'loose')
+      return undefined
+    },
   }
 }
 

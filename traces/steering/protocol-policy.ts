@@ -12,44 +12,19 @@ import { ids } from '../../checker/index.ts'
 import type { HeldMessage, Steering } from '../../cluster/engine/steering.ts'
 import { sortBy } from '../../core/collections.ts'
 import type { RandomStream } from '../../core/random-stream.ts'
-import { type Opening, settle } from './first-primary.ts'
+import { ClusterControls, findOutsiders, type SteeredCluster } from './cluster-controls.ts'
+import { settle } from './first-primary.ts'
 import type { Phase, Script } from './protocol-phases.ts'
-
-/** The started nodes of a run. */
-export interface SteeredCluster {
-  readonly steering: Steering
-  /** The faults that the options allow. */
-  readonly faults: readonly string[]
-  /** The nodes that get each call of a script, and the name of that call in the options. */
-  readonly callers: ReadonlyMap<string, readonly number[]>
-  readonly names: ReadonlyMap<string, string>
-  /** The way to a first primary, if the script needs one and the nodes have one. */
-  readonly opening: Opening | undefined
-}
-
-/** The most messages that one exchange delivers, and the most timers that fire while time passes once. Both end endless activity. */
-const maxExchangeLength = 24
-const maxTimers = 30
-/** The range of a lease or a deadline that no timer reveals. */
-const deadlinesMs = [200, 60_000] as const
 
 /** Takes the phases of a script, and then lets the nodes run freely until they have recovered. */
 export function steerScript(cluster: SteeredCluster, script: Script, random: RandomStream, isLoose: boolean): Promise<void> {
   return new ScriptPolicy(cluster, script, random, isLoose).run()
 }
 
-/** Lists the clients for which the model has no node. The nodes that get reads and writes are such if the others can play the servers. */
-export function findOutsiders({ callers, steering }: Pick<SteeredCluster, 'callers' | 'steering'>, script: Script): number[] {
-  if (script.clientCall !== undefined) return []
-  const nodes = ids(steering.simulator.plan.nodes)
-  const users = nodes.filter((node) => ['read', 'write'].some((name) => callers.get(name)?.includes(node)))
-  const areClients = nodes.length - users.length >= script.nodes && !(script.hasPrimary && users.includes(0))
-  return nodes.filter((node) => steering.simulator.roles?.[node]?.isClient || (areClients && users.includes(node)))
-}
-
 class ScriptPolicy {
   readonly #cluster: SteeredCluster
   readonly #steering: Steering
+  readonly #controls: ClusterControls
   readonly #script: Script
   readonly #random: RandomStream
   readonly #nodes: readonly number[]
@@ -60,8 +35,6 @@ class ScriptPolicy {
   readonly #groups: number[][]
   /** The clients for which the model has no node. Their messages arrive at once. */
   readonly #outsiders: readonly number[]
-  /** The nodes whose timers no longer fire. */
-  readonly #stalled: Set<number> = new Set()
   /** The probability of each departure from the trace, such as a further call, message or timeout. */
   readonly #noise: number
   /** The probability that a delivery goes on until the two nodes have nothing more to say. */
@@ -75,6 +48,7 @@ class ScriptPolicy {
   constructor(cluster: SteeredCluster, script: Script, random: RandomStream, isLoose: boolean) {
     this.#cluster = cluster
     this.#steering = cluster.steering
+    this.#controls = new ClusterControls(cluster, random)
     this.#script = script
     this.#random = random
     this.#nodes = ids(cluster.steering.simulator.plan.nodes)
@@ -91,19 +65,20 @@ class ScriptPolicy {
     const { settleMs = 0 } = this.#cluster.opening ?? {}
     if (settleMs > 0) await settle(steering, settleMs)
     // The trace begins with nodes that know each other, and that may have been running for a while.
-    if (random.chance(0.3)) await this.#passTime(this.#drawDuration(), this.#nodes, () => this.#flush(this.#nodes))
-    if (random.chance(0.8)) await this.#flush(this.#nodes)
+    if (random.chance(0.3))
+      await this.#controls.passTime(this.#controls.drawDuration(), this.#nodes, () => this.#controls.flush(this.#nodes))
+    if (random.chance(0.8)) await this.#controls.flush(this.#nodes)
     for (const phase of this.#varyPhases()) {
       await this.#perform(phase)
-      for (const group of this.#groups) await this.#flush(group)
-      await this.#flush(this.#nodes, ({ from, to }) => this.#outsiders.includes(from) || this.#outsiders.includes(to))
+      for (const group of this.#groups) await this.#controls.flush(group)
+      await this.#controls.flush(this.#nodes, ({ from, to }) => this.#outsiders.includes(from) || this.#outsiders.includes(to))
       if (!random.chance(this.#noise)) continue
       if (steering.pending.length > 0 && random.chance(0.6)) await steering.deliver(random.pick(steering.pending))
-      else await this.#passTime(this.#drawDuration(), [random.pick(this.#nodes)])
+      else await this.#controls.passTime(this.#controls.drawDuration(), [random.pick(this.#nodes)])
     }
     const lossRate = random.pick([0, 0, 0.5, 1])
     for (const message of steering.pending.toReversed())
-      if (random.chance(lossRate)) await this.#drop(message)
+      if (random.chance(lossRate)) await this.#controls.drop(message)
       else if (random.chance(this.#noise) && steering.pending.includes(message)) await steering.deliver(message)
     if (random.chance(0.5)) for (const node of this.#cluster.callers.get('read') ?? []) await this.#call([node], 'read')
     await steering.release()
@@ -143,12 +118,12 @@ class ScriptPolicy {
   async #perform(phase: Phase): Promise<void> {
     const [steering, random] = [this.#steering, this.#random]
     if (phase.kind === 'tick') {
-      this.#tickMs ??= this.#drawDuration()
+      this.#tickMs ??= this.#controls.drawDuration()
       const step = steering.steps.length
-      await this.#passTime(this.#tickMs, random.chance(0.5) ? this.#nodes : [])
+      await this.#controls.passTime(this.#tickMs, random.chance(0.5) ? this.#nodes : [])
       // The models omit most renewals of a lease, and delay only their replies.
       const master = this.#script.clientCall === undefined ? [] : (this.#groups.at(-1) as number[])
-      return this.#flush(this.#nodes, ({ to, sentIn }) => master.includes(to) && sentIn > step)
+      return this.#controls.flush(this.#nodes, ({ to, sentIn }) => master.includes(to) && sentIn > step)
     }
     const group = this.#groups[phase.node] ?? []
     const peers = ('peers' in phase ? phase.peers : 'peer' in phase ? [phase.peer] : []).flatMap((peer) => this.#groups[peer] ?? [])
@@ -160,28 +135,28 @@ class ScriptPolicy {
       case 'drop': {
         const message = random.chance(0.7) ? listMessages().at(-1) : random.pick(listMessages())
         if (message === undefined) return
-        if (phase.kind === 'drop') return this.#drop(message)
+        if (phase.kind === 'drop') return this.#controls.drop(message)
         await steering.deliver(message)
         const step = steering.steps.length
-        if (random.chance(this.#eagerness)) await this.#flush([...group, ...peers], ({ sentIn }) => sentIn >= step)
+        if (random.chance(this.#eagerness)) await this.#controls.flush([...group, ...peers], ({ sentIn }) => sentIn >= step)
         return
       }
       case 'exchange':
         if (peers.some((peer) => !group.includes(peer)) && (listMessages().length === 0 || random.chance(0.3)))
-          await this.#awaitMessage(group, peers)
-        return this.#flush([...group, ...peers])
+          await this.#controls.awaitMessage(group, peers)
+        return this.#controls.flush([...group, ...peers])
       case 'takeover': {
         const voters = [...peers, ...this.#groups.slice(this.#script.nodes).flat()]
         const candidate = group.slice(0, 1)
         // Nodes that fail over by themselves ignore the call, and wait for a timeout.
         const hasAsked = steering.pending.some(({ from, to }) => candidate.includes(from) && voters.includes(to))
-        if (!hasAsked || random.chance(0.3)) await this.#awaitMessage(candidate, this.#nodes)
-        return this.#flush([...group, ...voters])
+        if (!hasAsked || random.chance(0.3)) await this.#controls.awaitMessage(candidate, this.#nodes)
+        return this.#controls.flush([...group, ...voters])
       }
       case 'timeout':
-        return random.chance(0.8) ? this.#passTime(this.#drawDuration(), group) : undefined
+        return random.chance(0.8) ? this.#controls.passTime(this.#controls.drawDuration(), group) : undefined
       case 'stall':
-        for (const node of group) this.#stalled.add(node)
+        for (const node of group) this.#controls.stalled.add(node)
         return
       default:
         for (const node of group) await steering[phase.kind](node)
@@ -191,7 +166,7 @@ class ScriptPolicy {
   /** Makes a call on a group's first node if that gets the call, and otherwise on a client, whose messages then arrive at once. */
   async #call(group: readonly number[], name: string, client = 0): Promise<void> {
     const callers = this.#cluster.callers.get(name)
-    if (callers === undefined) return this.#awaitMessage(group, this.#nodes)
+    if (callers === undefined) return this.#controls.awaitMessage(group, this.#nodes)
     const node = group.find((one) => callers.includes(one)) ?? (callers[client % callers.length] as number)
     // Steered messages take no time, but a call must not get the same timestamp as one that it has heard of.
     const { steps } = this.#steering
@@ -199,15 +174,16 @@ class ScriptPolicy {
     const sentIn = steps.length + 1
     await this.#steering.call(node, this.#cluster.names.get(name) ?? name)
     const isNew = (message: HeldMessage): boolean => message.sentIn >= sentIn
-    if (!group.includes(node)) await this.#flush(this.#nodes, (message) => isNew(message) && [message.from, message.to].includes(node))
+    if (!group.includes(node))
+      await this.#controls.flush(this.#nodes, (message) => isNew(message) && [message.from, message.to].includes(node))
     if (this.#roundTrips > 0) await this.#answer([node, ...group], isNew)
-    else if (this.#random.chance(this.#help)) await this.#flush([node, ...group, this.#random.pick(this.#nodes)], isNew)
+    else if (this.#random.chance(this.#help)) await this.#controls.flush([node, ...group, this.#random.pick(this.#nodes)], isNew)
   }
 
   /** Lets some of the nodes that a call has contacted answer it: a single one, or as many as a majority needs. */
   async #answer(callers: readonly number[], isNew: (message: HeldMessage) => boolean): Promise<void> {
     const [steering, random] = [this.#steering, this.#random]
-    await this.#flush(callers, isNew)
+    await this.#controls.flush(callers, isNew)
     const contacted = new Set(steering.pending.filter(isNew).map(({ to }) => to))
     const ranks = this.#nodes.map(() => random.next())
     const peers = sortBy([...contacted], (node) => ranks[node]).slice(0, random.pick([1, Math.ceil(contacted.size / 2)]))
@@ -215,59 +191,5 @@ class ScriptPolicy {
     for (let hop = 0; hop < 2 * this.#roundTrips; hop++)
       for (const message of steering.pending.filter((one) => isNew(one) && nodes.includes(one.from) && nodes.includes(one.to)))
         if (steering.pending.includes(message)) await steering.deliver(message)
-  }
-
-  /** Delivers the messages among some nodes, and those that follow from them. */
-  async #flush(nodes: readonly number[], matches: (message: HeldMessage) => boolean = () => true): Promise<void> {
-    for (let left = maxExchangeLength; left > 0; left--) {
-      const next = this.#steering.pending.find((message) => nodes.includes(message.from) && nodes.includes(message.to) && matches(message))
-      if (next === undefined) return
-      await this.#steering.deliver(next)
-    }
-  }
-
-  async #drop(message: HeldMessage): Promise<void> {
-    if (this.#allows('drop', message.from) && this.#allows('drop', message.to) && this.#steering.pending.includes(message))
-      await this.#steering.drop(message)
-  }
-
-  /** Lets time pass until one of `senders` sends a message to one of `receivers`. */
-  #awaitMessage(senders: readonly number[], receivers: readonly number[]): Promise<void> {
-    const isAwaited = ({ from, to }: HeldMessage): boolean => senders.includes(from) && receivers.includes(to)
-    return this.#passTime(Number.POSITIVE_INFINITY, senders, (sent) => sent.some(isAwaited))
-  }
-
-  /**
-   * Lets up to `ms` pass, while the timers of `active` fire in order. Those of other nodes are late, if the options allow a pause.
-   * @param afterTimer receives the messages that a timer has sent, and returns `true` to stop
-   */
-  async #passTime(ms: number, active: readonly number[], afterTimer?: (sent: readonly HeldMessage[]) => unknown): Promise<void> {
-    const steering = this.#steering
-    const { simulator } = steering
-    const endMs = simulator.nowMs + ms
-    const running = this.#nodes.filter((node) => (active.includes(node) && !this.#stalled.has(node)) || !this.#allows('pause', node))
-    const dueOf = (node: number): number => steering.peekTimer(node)?.dueMs ?? Number.POSITIVE_INFINITY
-    for (let left = maxTimers; left > 0; left--) {
-      if (!this.#cluster.faults.includes('delay')) await this.#flush(this.#nodes)
-      const [node] = sortBy(running, dueOf)
-      if (node === undefined || dueOf(node) >= endMs) {
-        if (Number.isFinite(endMs) && endMs > simulator.nowMs) await steering.wait(Math.ceil(endMs - simulator.nowMs))
-        return
-      }
-      const sent = await steering.advance(node, 1)
-      if ((await afterTimer?.(sent)) === true) return
-    }
-  }
-
-  /** Draws a duration near one of the nodes' timers, or near a deadline that they may compare with their clocks. */
-  #drawDuration(): number {
-    const random = this.#random
-    const timersMs = Object.values(this.#steering.simulator.timersMs)
-    if (timersMs.length === 0 || random.chance(0.2)) return random.logUniform(...deadlinesMs)
-    return Math.ceil(random.pick(timersMs) * random.pick([0.6, 1.1, 1.1, 2.1, 3.1]))
-  }
-
-  #allows(fault: 'drop' | 'pause', node: number): boolean {
-    return this.#cluster.faults.includes(fault) && !this.#steering.simulator.isSpared(node, fault)
   }
 }

@@ -88,6 +88,22 @@ describe('a replay of a trace of Dynamo, replication or Chubby', () => {
     expect((await replayOnTarget(dynamo, trace, { ...describeRepairingStore(), runs: 90 } as never)).verdict).toBe('prevented')
   })
 
+  it('forces a late grant, so that a few runs find it with every seed', async () => {
+    for (const seed of [1, 2, 3, 4]) {
+      const run = await replayBug(chubby, 'lease-from-receipt', { ...describeLeaseService('lease-from-receipt'), runs: 1, seed })
+      expect([run.verdict, run.foundBy]).toEqual(['reproduced', 'trace'])
+    }
+  })
+
+  it('is inconclusive if no failover ever succeeds, unless that gap is accepted', async () => {
+    const store = describeReplicaSet('fencing-assumed')
+    const nodes = { ...store, calls: { ...store.calls, failover: () => {} }, runs: 12 } as never
+    const replayWith = (accept: string[]) => replayOnTarget(replication, findTrace(replication, 'fencing-assumed'), nodes, { accept })
+    const gap = { name: 'event-not-reached', cause: expect.stringContaining('after the primary was cut off') }
+    expect(await replayWith([])).toMatchObject({ verdict: 'inconclusive', gaps: [gap] })
+    expect(await replayWith([gap.name])).toMatchObject({ verdict: 'prevented', gaps: [{ ...gap, isAccepted: true }] })
+  })
+
   it('finds a stale read with every seed if the nodes elect their first primary', async () => {
     for (const seed of [1, 2, 3, 4]) {
       const run = await replayBug(replication, 'fencing-assumed', { ...describeElectingStore('local-read'), seed })

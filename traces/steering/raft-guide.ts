@@ -60,7 +60,7 @@ function describeMiss({ steps }: TraceDocument, phase: RaftPhase, untested: Read
   }
   const step = stepText(steps[phase.step - 1] as TraceDocument['steps'][number])
   const hint = untested.has('electionSafety') ? '; no leader was elected at all, so check the transport and the roles that raft shows' : ''
-  return `no run reached step ${phase.step}, ${step}: node ${phase.node} ${causes[phase.kind] ?? 'did not act as the leader'}${hint}`
+  return `No run reached step ${phase.step}, ${step}: node ${phase.node} ${causes[phase.kind] ?? 'did not act as the leader'}${hint}`
 }
 
 /** Presents the started nodes of a steering to the policy. */

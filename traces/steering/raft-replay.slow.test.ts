@@ -126,7 +126,7 @@ describe('a replay of a Raft trace', () => {
       'messages never arrive',
       'commit-on-half',
       { start: (context: never) => correct.start({ ...(context as object), onMessage: () => {} } as never) },
-      /no run reached step 4.*no leader was elected at all/,
+      /No run reached step 4.*no leader was elected at all/,
     ],
     ['the cluster is too small', 'votes-counted-not-voters', { nodes: 3 }, /needs 5 nodes, but the cluster has 3/],
     ['no call writes', 'commit-on-half', { calls: {} }, /needs the call write/],
@@ -158,7 +158,7 @@ describe('a replay of a Raft trace', () => {
     ],
   ])('is inconclusive if %s', async (_, bug, changes, reason) => {
     const run = await replayBug(bug, { ...correct, runs: 10, ...changes } as never)
-    expect([run.verdict, run.reason]).toEqual(['inconclusive', expect.stringMatching(reason)])
+    expect([run.verdict, `${run.reason} ${run.gaps?.[0]?.cause}`]).toEqual(['inconclusive', expect.stringMatching(reason)])
   })
 
   it('is inconclusive if the trace is about clients, and the options check no history', async () => {

@@ -1,11 +1,13 @@
 /** Fuzzing and replay on an implementation in any language, through a driver. */
 import type { Model } from '../../../checker/index.ts'
+import type { AcceptOptions } from '../../../core/check-options.ts'
 import { validateOptions } from '../../../core/options.ts'
 import { adaptTrace } from '../../document/adapt-trace.ts'
 import type { TraceDocument } from '../../document/format.ts'
 import { concludeFuzz, type FuzzOptions, type FuzzResult, runWalks, walkOptionRules } from '../../fuzz/fuzz.ts'
-import { replayWalk, withMappingNote } from '../../fuzz/walked-target.ts'
+import { addRefusalGaps, replayWalk, withMappingNote } from '../../fuzz/walked-target.ts'
 import type { RealRun } from '../../replay/replayer.ts'
+import { applyRunGaps } from '../../replay/run-gaps.ts'
 import { scenarioOf } from '../../replay/target.ts'
 import { type DriverCommand, type DriverProcess, withDriverProcess } from '../driver-process.ts'
 import type { ComparedVariables } from './driver-adapter.ts'
@@ -22,7 +24,7 @@ export interface DriverFuzzResult extends FuzzResult {
 }
 
 /** The options of `replayOnImplementation`. */
-export interface ImplementationReplayOptions extends DriverCommand, Pick<FuzzOptions, 'signal'> {}
+export interface ImplementationReplayOptions extends DriverCommand, AcceptOptions, Pick<FuzzOptions, 'signal'> {}
 
 /** The result of `replayOnImplementation`. */
 export interface ImplementationReplay extends RealRun {
@@ -69,12 +71,14 @@ export async function replayOnImplementation(
   trace: TraceDocument,
   options: ImplementationReplayOptions,
 ): Promise<ImplementationReplay> {
-  validateOptions('replayOnImplementation', options, [...commandOptions, 'signal'])
+  validateOptions('replayOnImplementation', options, [...commandOptions, 'signal', 'accept'])
   const replayed = adaptTrace(model, trace)
   return withDriverProcess(options, async (process) => {
     const target = new DriverTarget(process, replayed.program.model)
     const { adapter } = await target.open({}, scenarioOf(target, replayed), replayed)
     const run = await replayWalk(target, { adapter, begin: () => adapter.setup() }, replayed, options.signal)
-    return { ...withMappingNote(run), ...target.conclude() }
+    const tested = await addRefusalGaps(target, adapter, replayed, withMappingNote(run), options.signal)
+    const conclusion = target.conclude()
+    return { ...tested, ...conclusion, ...applyRunGaps(tested, options.accept, conclusion) }
   })
 }

@@ -17,8 +17,8 @@ describe("the search near a model's trace", () => {
   it('makes the given number of runs, and repeats them with the same seed', async () => {
     const search = (seed: number) => replayOnDriver(forgottenVote, { driver: correct, runs: 10, seed })
     const first = await search(1)
-    // A simulation would add a warning about its sample.
-    expect(first).toMatchObject({ verdict: 'prevented', runs: { total: 10, decisive: 10 }, limit: null, warnings: [] })
+    // A simulation would describe its sample.
+    expect(first).toMatchObject({ verdict: 'prevented', runs: { total: 10, decisive: 10 }, limit: null, untested: [], warnings: [] })
     expect(await search(1)).toEqual(first)
     expect((await search(2)).states).not.toBe(first.states)
   })

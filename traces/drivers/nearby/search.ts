@@ -15,7 +15,7 @@ import { ClusterRun, type RunFinding, type RunPolicy } from './cluster-run.ts'
 /** The options of a search near a trace. `constants` override the budgets that are derived from the trace. */
 export interface GuidedSearchOptions
   extends PropertySelection,
-    Pick<CheckOptions, 'constants' | 'maxStates' | 'timeMs' | 'memoryBytes' | 'signal'> {
+    Pick<CheckOptions, 'constants' | 'maxStates' | 'timeMs' | 'memoryBytes' | 'signal' | 'accept'> {
   /** The seed of the random runs, an integer. Defaults to 1. */
   readonly seed?: number
   /** The number of random runs near the trace, at least 1. Defaults to 300 for Raft, and otherwise to 1,000. */

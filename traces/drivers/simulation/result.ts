@@ -22,7 +22,7 @@ export function createSimulationResult(model: Model, options: CheckOptions & Pro
   const visits = [...actions.values()].reduce((sum, count) => sum + count, sample.runs)
   return {
     ...base,
-    ...{ strategy: 'simulate', seed, verdict: trace === null ? 'inconclusive' : 'violated', reason: null, limit, warnings: [] },
+    ...{ strategy: 'simulate', seed, verdict: trace === null ? 'inconclusive' : 'violated', reason: null, limit, gaps: [], warnings: [] },
     ...{ distinct: visits, generated: visits, depth: longest + 1, levels: [], terminal: 0, walks: sample.runs, seconds },
     statesPerSecond: visits / seconds,
     actions: Object.fromEntries([...actions].map(([name, taken]) => [name, { taken, enabled: taken }])),

@@ -58,7 +58,8 @@ describe('the simulation of a protocol family', () => {
 
 describe('checkDriver without budgets', () => {
   it('says what a pass has tested', async () => {
-    const { verdict, properties, driver, warnings } = await checkDriver('raft', {
+    const { verdict, properties, driver, untested } = await checkDriver('raft', {
+      failOnWarning: true,
       driver: raftNode(),
       constants: { servers: 2 },
       walks: 30,
@@ -66,7 +67,7 @@ describe('checkDriver without budgets', () => {
     expect([verdict, properties['recovers']?.verdict, properties['linearizable']?.verdict]).toEqual(['holds', 'holds', 'holds'])
     expect(driver.searches).toMatchObject(['restart', 'duplicate', 'request to a follower'].map((fault) => ({ fault, isExhaustive: true })))
     expect(driver.simulation?.calls['write']?.ok).toBeGreaterThan(30)
-    expect(warnings.join()).toMatch(/No violation in 30 simulated runs.*a sample.*crash \d+/)
+    expect(untested.join()).toMatch(/No violation in 30 simulated runs.*a sample.*crash \d+/)
   })
 
   it('returns a short trace that fails again, and not after the fix', async () => {
@@ -85,7 +86,7 @@ describe('checkDriver without budgets', () => {
 
 it('does not pass a bounded search in which no leader is elected', async () => {
   const result = await checkDriver('raft', { driver: raftNode('never-wins'), constants: { elections: 1 } })
-  expect(result).toMatchObject({ verdict: 'inconclusive', reason: 'electionSafety was not tested: no leader was elected' })
+  expect(result).toMatchObject({ verdict: 'inconclusive', reason: expect.stringContaining('untested-property:electionSafety') })
 })
 
 it('simulates if the runs near a trace find nothing', async () => {

@@ -1,0 +1,93 @@
+import { once } from 'node:events'
+import { type AddressInfo, connect, createServer } from 'node:net'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { check, defineModel } from '../../checker/index.ts'
+import { withWaitLimit } from '../../servers/wait-limit.ts'
+import type { TraceDocument } from '../document/format.ts'
+import { type ImplementationSpec, implementation } from './implementation.ts'
+import { replayOnTarget } from './walked-target.ts'
+
+const model = defineModel({
+  name: 'job',
+  about: 'A job is cancelled while its handler runs',
+  bugs: { overwrites: 'The worker marks the job as done, whatever its state' },
+  state: () => ({ job: 'running', wasCancelled: false }),
+  actions: (on, _, bug) => ({
+    cancel: on.action({ when: (s) => s.job === 'running', then: (s) => void Object.assign(s, { job: 'cancelled', wasCancelled: true }) }),
+    finish: on.action({
+      when: (s) => s.job !== 'done',
+      then(s) {
+        if (s.job === 'running' || bug('overwrites')) s.job = 'done'
+      },
+    }),
+  }),
+  properties: (on) => ({ staysCancelled: on.always('a cancelled job stays so', (s) => !s.wasCancelled || s.job === 'cancelled') }),
+})
+const trace = check(model, { bugs: ['overwrites'] }).violations[0]?.trace as TraceDocument
+
+type Job = { state: string }
+type JobSpec = ImplementationSpec<Job, { job: string }>
+
+function replayWith(actions: JobSpec['actions'], accept: string[] = []) {
+  const target = implementation<Job, { job: string }>({
+    name: 'worker',
+    model,
+    start: () => ({ state: 'running' }),
+    actions: { cancel: (job) => Object.assign(job, { state: 'cancelled' }), ...actions },
+    isRefusal: () => true,
+    see: { real: (job) => job.state, model: (s) => s.job },
+  })
+  return replayOnTarget(model, trace, target, { accept })
+}
+
+const overwrite = (job: Job): unknown => Object.assign(job, { state: 'done' })
+const finishIfRunning = (job: Job): unknown => job.state === 'running' && overwrite(job)
+const refuse = (): never => {
+  throw new Error('401 Unauthorized')
+}
+
+describe('a refused step', () => {
+  it('is prevention if its action succeeds in a control walk', async () => {
+    const run = await replayWith({ finish: (job) => finishIfRunning(job) || refuse() })
+    expect([run.verdict, run.gaps]).toEqual(['prevented', undefined])
+  })
+
+  it.each([
+    ['every call is refused', { cancel: refuse, finish: refuse }, 'always-refused:cancel'],
+    ['its action is always refused', { finish: refuse }, 'always-refused:finish'],
+    ['its action never has an effect', { finish: () => {} }, 'always-refused:finish'],
+  ])('is a gap if %s', async (_, actions, name) => {
+    expect(await replayWith(actions)).toMatchObject({ verdict: 'inconclusive', gaps: [{ name, isAccepted: false }] })
+    expect(await replayWith(actions, [name])).toMatchObject({ verdict: 'prevented', gaps: [{ name, isAccepted: true }] })
+  })
+})
+
+describe('a step that leaves the state unchanged', () => {
+  it('is observed again after its deferred work', async () => {
+    const run = await replayWith({ finish: (job) => void setTimeout(overwrite, 10, job) })
+    expect(run.verdict).toBe('reproduced')
+  })
+
+  /** Returns an action that sends a request without awaiting it. The server answers after a delay, or never. */
+  async function serve(delayMs: number | null, onReply: (job: Job) => unknown): Promise<(job: Job) => Promise<void>> {
+    const server = createServer((socket) => socket.on('data', () => delayMs !== null && setTimeout(() => socket.write('ok'), delayMs)))
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    onTestFinished(() => void server.close())
+    return async (job) => {
+      const socket = connect((server.address() as AddressInfo).port, '127.0.0.1').on('data', () => onReply(job))
+      onTestFinished(() => void socket.destroy())
+      await once(socket, 'connect')
+      socket.write('finish')
+    }
+  }
+
+  it('is observed again once its request has been answered', { tags: 'slow' }, async () => {
+    expect((await replayWith({ finish: await serve(300, overwrite) })).verdict).toBe('reproduced')
+  })
+
+  it('is a gap if its request is never answered', { tags: 'slow' }, async () => {
+    const send = await serve(null, overwrite)
+    const run = await withWaitLimit(100, () => replayWith({ finish: (job) => finishIfRunning(job) || send(job) }))
+    expect(run).toMatchObject({ verdict: 'inconclusive', gaps: [{ name: 'pending-requests' }] })
+  })
+})
