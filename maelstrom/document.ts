@@ -6,6 +6,7 @@ import { launcher } from '../core/launcher.ts'
 import { normalizeText } from '../io/text-file.ts'
 import type { Value } from '../properties/index.ts'
 import type { ScheduleStep } from './schedule.ts'
+import { type Topology, topologies } from './topology.ts'
 
 /** A failing schedule of Maelstrom nodes with the settings that repeat it, as JSON data. */
 export interface ScheduleDocument {
@@ -20,6 +21,8 @@ export interface ScheduleDocument {
   readonly clients: number
   readonly clock: 'virtual' | 'real'
   readonly level?: string | undefined
+  /** The topology that broadcast nodes were offered. If it is absent, that was `total`. */
+  readonly topology?: Topology | undefined
   readonly seed: number
   /** The violation: its kind, such as `consistency` or `ended`, and a one-sentence explanation. */
   readonly found: { readonly kind: string; readonly reason: string }
@@ -95,6 +98,7 @@ const schema: z.ZodType<ScheduleDocument> = z.object({
   clients: z.int().positive(),
   clock: z.enum(['virtual', 'real']),
   level: z.string().optional(),
+  topology: z.enum(topologies).optional(),
   seed: z.int(),
   found: z.object({ kind: z.string(), reason: z.string() }),
   steps: z.array(step),

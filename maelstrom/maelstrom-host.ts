@@ -14,6 +14,7 @@ import { type Body, bodyJson, definiteErrors, errorText, type Message, NodeFault
 import { type IdleStatus, NodeProcess, type NodeProgram } from './node-process.ts'
 import { resolveProgram } from './program.ts'
 import { startServices } from './services.ts'
+import { createTopologyRequest } from './topology.ts'
 
 export interface MaelstromHostOptions {
   /** The path of a Node.js program. */
@@ -22,7 +23,10 @@ export interface MaelstromHostOptions {
   readonly args?: readonly string[]
   /** The directory against which `bin` is resolved. Each run gets a copy of it. Defaults to the current directory. */
   readonly folder?: string
-  /** Returns a request that a node must acknowledge after each `init`, such as `topology`. */
+  /**
+   * Returns a request that a node must acknowledge after each `init`. Without it, the nodes are offered Maelstrom's grid in a `topology`
+   * request once a call has sent `broadcast`.
+   */
   readonly setup?: (name: string, names: readonly string[]) => Body
 }
 
@@ -44,6 +48,8 @@ interface RunResources {
   readonly processes: NodeProcess[]
   /** The callbacks that receive the replies to the client's requests, indexed by `msg_id` - 1. Any node may reply to a request. */
   readonly requests: ((reply: Body) => void)[]
+  /** Whether a call has sent `broadcast`. The nodes of other workloads may not understand `topology`. */
+  isBroadcast: boolean
 }
 
 export class MaelstromHost implements NodeHost {
@@ -75,6 +81,7 @@ export class MaelstromHost implements NodeHost {
     await hosted.request({ type: 'init', node_id: name, node_ids: names })
     context.onMessage(({ '~src': src, ...body }, from) => hosted.give({ src: src ?? names[from], dest: name, body }))
     if (this.#setup !== undefined) await hosted.request(this.#setup(name, names))
+    else hosted.lacksTopology = true
     return { id: node.id, request: (body) => hosted.request(body) }
   }
 
@@ -94,7 +101,7 @@ export class MaelstromHost implements NodeHost {
 
   #createRun(): RunResources {
     const program = { ...this.#folders.make(), warnings: this.#warnings }
-    return { program, services: startServices(), reaper: this.#reaper, processes: [], requests: [] }
+    return { program, services: startServices(), reaper: this.#reaper, processes: [], requests: [], isBroadcast: false }
   }
 }
 
@@ -102,6 +109,8 @@ export class MaelstromHost implements NodeHost {
 class HostedProgram {
   readonly names: readonly string[]
   readonly name: string
+  /** Whether the program is initialized, and is still to be offered the grid. */
+  lacksTopology = false
   readonly #run: RunResources
   readonly #context: ClusterNodeContext
   readonly #node: Incarnation
@@ -120,6 +129,7 @@ class HostedProgram {
   }
 
   async request(body: Body): Promise<Body> {
+    this.#run.isBroadcast ||= body.type === 'broadcast'
     const reply = await new Promise<Body>((resolve) => {
       this.give({ src: client, dest: this.name, body: { ...body, msg_id: this.#run.requests.push(resolve) } })
     })
@@ -130,6 +140,11 @@ class HostedProgram {
 
   /** Runs the program's due timers, and then passes it the message, if any. */
   give(message?: Message): void {
+    if (this.lacksTopology && this.#run.isBroadcast) {
+      this.lacksTopology = false
+      // A program that finds its peers in another way may reject the request.
+      this.request(createTopologyRequest(this.names, 'grid')).catch(() => {})
+    }
     const exchange = (): Promise<IdleStatus | NodeFault> =>
       this.#exchange(message).catch((error) => (error instanceof NodeFault ? error : Promise.reject(error)))
     this.#runOutside(exchange, (status) => {

@@ -2,7 +2,9 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { readSchedule, type ScheduleVersion } from './document.ts'
+import { checkCluster } from '../api/cluster.ts'
+import { growOnlySet } from '../properties/index.ts'
+import { readSchedule, type ScheduleDocument, type ScheduleVersion, writeSchedule } from './document.ts'
 import { type MaelstromOptions, replayMaelstrom, runMaelstrom } from './maelstrom.ts'
 import type { ScheduleStep } from './schedule.ts'
 import { example, Programs } from './testing/node-programs.ts'
@@ -32,9 +34,45 @@ describe('the broadcast workload', () => {
     expect([again.verdict, again.reason, again.run?.history]).toEqual(['violated', result.reason, result.run?.history])
   })
 
-  it('holds without drops if nodes send only once', async () => {
-    const result = await runMaelstrom({ bin: example('broadcast-once.mjs'), workload: 'broadcast', schedules: 3, ops: 8 })
-    expect(result.verdict).toBe('holds')
+  it('is violated by the default partition if nodes send only once, and holds without it', async () => {
+    const options = { bin: example('broadcast-once.mjs'), workload: 'broadcast', schedules: 3, ops: 8, shrinkRuns: 0 }
+    expect((await runMaelstrom(options)).verdict).toBe('violated')
+    expect((await runMaelstrom({ ...options, partitions: 0 })).verdict).toBe('holds')
+  })
+
+  const oneHop = `
+    const seen = new Set()
+    let neighbours = []
+    node.on('topology', ({ topology }) => ((neighbours = topology[node.id]), { type: 'topology_ok' }))
+    node.on('tell', ({ message }) => void seen.add(message))
+    node.on('read', () => ({ type: 'read_ok', messages: [...seen] }))
+    node.on('broadcast', ({ message }) => {
+      seen.add(message)
+      for (const other of neighbours) node.send(other, { type: 'tell', message })
+      return { type: 'broadcast_ok' }
+    })`
+
+  it('is violated on the grid if nodes do not relay, and replays a schedule without a topology on a full mesh', async () => {
+    const options = { bin: programs.node(oneHop), workload: 'broadcast', schedules: 1, ops: 4, partitions: 0 }
+    expect((await runMaelstrom({ ...options, topology: 'total' })).verdict).toBe('holds')
+    const document = (await runMaelstrom(options)).document as ScheduleDocument
+    expect((await replayMaelstrom(readSchedule(writeSchedule(document), 'saved'))).verdict).toBe('violated')
+    expect((await replayMaelstrom({ ...document, topology: undefined })).verdict).toBe('holds')
+  })
+
+  it('offers the grid in checkCluster, on which two nodes are neighbours but three are not', async () => {
+    const checkNodes = (nodes: number) =>
+      checkCluster({
+        maelstrom: { bin: programs.node(oneHop), folder: programs.folder },
+        calls: {
+          add: async (node, message) => void (await node.request({ type: 'broadcast', message })),
+          read: async (node) => (await node.request({ type: 'read' })).messages,
+        },
+        consistency: { spec: growOnlySet, levels: ['eventual'] },
+        ...{ nodes, faults: [], runs: 3, settleMs: 1000, quiet: true },
+      })
+    expect(await checkNodes(2)).toMatchObject({ runs: 3 })
+    await expect(checkNodes(3)).rejects.toThrow(/eventual/)
   })
 })
 

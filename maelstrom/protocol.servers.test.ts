@@ -146,6 +146,7 @@ describe('a forwarded request', () => {
       ops: 8,
       schedules: 1,
       strategy: 'random',
+      partitions: 0,
     })
     expect([verdict, reason, operations]).toEqual(['holds', 'no violation in 1 schedule', 8])
   })
@@ -252,8 +253,8 @@ describe('an empty list', () => {
         node.on('add', (body) => { add(body); return { type: 'add_ok' } })
         node.on('broadcast', (body) => { add(body); return { type: 'broadcast_ok' } })
         node.on('read', () => ({ type: 'read_ok', ${name}: all.size === 0 || ${isForgetful} ? null : [...all] }))`)
-    expect(await run(set(false), workload)).toBe(holds)
-    expect(await run(set(true), workload)).toMatch(/^violated: n0: lost element: \d+ was added by process c\d/)
+    expect(await run(set(false), workload, { partitions: 0 })).toBe(holds)
+    expect(await run(set(true), workload, { partitions: 0 })).toMatch(/^violated: n0: lost element: \d+ was added by process c\d/)
   })
 })
 

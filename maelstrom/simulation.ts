@@ -12,6 +12,7 @@ import { type LogEntry, SimulatedCluster, type SimulatedClusterOptions } from '.
 import { type Body, bodyJson, bodyText, type Message, NodeFault } from './message.ts'
 import type { MessageInFlight } from './network.ts'
 import type { DeliveryScheduler, SchedulerView, ScheduleStep, TakenStep } from './schedule.ts'
+import { createTopologyRequest, type Topology } from './topology.ts'
 import type { ClientRequest } from './workloads/workload.ts'
 
 /** The options of one run. The nodes are killed when it ends. */
@@ -23,6 +24,8 @@ export interface SimulationOptions extends SimulatedClusterOptions {
   readonly wanted?: number
   /** Disables ending recovery early when the nodes only repeat messages. Schedules of versions 1 and 2 require this. */
   readonly waitsLong?: boolean
+  /** The topology to offer after `init`, if the workload has one. */
+  readonly topology?: Topology | undefined
   readonly signal?: AbortSignal
 }
 
@@ -142,11 +145,10 @@ class NodeSimulation {
 
   /** Initializes the nodes and creates the clients. These steps are not part of the schedule. */
   async #initialize(): Promise<void> {
-    const { workload, clients } = this.#options
+    const { topology, clients } = this.#options
     const names = this.#cluster.names
     await this.#setUp(names.map((node) => ({ node, body: { type: 'init', node_id: node, node_ids: [...names] } })))
-    const { setup } = workload
-    if (setup !== undefined) await this.#setUp(names.map((node) => ({ node, body: setup(node, names) })))
+    if (topology !== undefined) await this.#setUp(names.map((node) => ({ node, body: createTopologyRequest(names, topology) })))
     for (let i = 0; i < clients; i++) this.#cluster.clients.add(`c${i + 1}`, names[i % names.length] as string)
     this.#cluster.log.length = 0
   }

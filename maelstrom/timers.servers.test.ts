@@ -9,21 +9,34 @@ import { Programs } from './testing/node-programs.ts'
 const program = { bin: 'batched-broadcast.mjs', folder: join(import.meta.dirname, 'testing') }
 
 it.each(['partitions', 'drops'])('runMaelstrom finds a batch that is lost to %s, and passes a node that retries', async (fault) => {
-  const options = { ...program, workload: 'broadcast', [fault]: 3, shrinkRuns: 0 }
+  const options = { ...program, workload: 'broadcast', partitions: 0, [fault]: 3, shrinkRuns: 0 }
   expect((await runMaelstrom(options)).verdict).toBe('violated')
   expect(await runMaelstrom({ ...options, args: ['retry'], schedules: 3 })).toMatchObject({ verdict: 'holds', warnings: [] })
 })
 
-it.each(['partitions', 'drops'])('runMaelstrom saves %s for a long timer that heartbeats hide, or warns of it', async (fault) => {
-  const options = { ...program, workload: 'broadcast', [fault]: 3, nodes: 2, seed: 3, schedules: 1, shrinkRuns: 0 }
+it.each(['partitions', 'drops'])('runMaelstrom saves %s for a long timer that heartbeats hide, or reports a gap', async (fault) => {
+  const options = { ...program, workload: 'broadcast', partitions: 0, [fault]: 3, nodes: 2, seed: 3, schedules: 1, shrinkRuns: 0 }
   expect((await runMaelstrom({ ...options, args: ['5000'] })).verdict).toBe('violated')
-  expect((await runMaelstrom({ ...options, args: ['12000'] })).warnings).toEqual([
-    expect.stringMatching(/^Messages of type batch were sent only after/),
-  ])
+  const isAccepted = fault === 'drops'
+  expect(await runMaelstrom({ ...options, args: ['12000'], accept: isAccepted ? ['late-messages:batch'] : [] })).toMatchObject({
+    verdict: isAccepted ? 'holds' : 'inconclusive',
+    gaps: [{ name: 'late-messages:batch', isAccepted }],
+    warnings: [],
+  })
 })
 
 it('runMaelstrom saves faults for a long timer under the strategy random too', async () => {
-  const options = { ...program, workload: 'broadcast', drops: 3, nodes: 2, seed: 3, schedules: 1, shrinkRuns: 0, args: ['5000'] }
+  const options = {
+    ...program,
+    workload: 'broadcast',
+    partitions: 0,
+    drops: 3,
+    nodes: 2,
+    seed: 3,
+    schedules: 1,
+    shrinkRuns: 0,
+    args: ['5000'],
+  }
   expect((await runMaelstrom({ ...options, strategy: 'random' })).verdict).toBe('violated')
 })
 

@@ -16,13 +16,14 @@ import {
 } from '../../maelstrom/maelstrom.ts'
 import { clocks as maelstromClocks } from '../../maelstrom/program.ts'
 import { showMaelstrom } from '../../maelstrom/show-maelstrom.ts'
+import { topologies } from '../../maelstrom/topology.ts'
 import type { Io, TextOutputOptions } from '../io.ts'
 import { type InputFile, type OutputFile, readText, redirectForOutputs, saveText, validateOutputs } from '../output/files.ts'
-import { failOnWarningOption, type ResultFlags, reportResult } from '../output/result.ts'
-import { warningsText } from '../output/warnings.ts'
+import { acceptOption, failOnWarningOption, type ResultFlags, reportResult } from '../output/result.ts'
+import { caveatsText } from '../output/warnings.ts'
 import { withProgress } from '../output/with-progress.ts'
 import { integerAtLeast, parseDuration } from '../quantities.ts'
-import type { Command } from './command.ts'
+import { type Command, collect } from './command.ts'
 
 interface Flags extends ResultFlags {
   readonly bin?: string
@@ -31,6 +32,8 @@ interface Flags extends ResultFlags {
   readonly clients?: number
   readonly ops?: number
   readonly level?: string
+  readonly topology?: NonNullable<MaelstromOptions['topology']>
+  readonly accept?: readonly string[]
   readonly seed?: number
   readonly schedules?: number
   readonly strategy?: NonNullable<MaelstromOptions['strategy']>
@@ -52,13 +55,14 @@ export const defineMaelstrom: Command = (command, io, end) => {
     .option('--clients <n>', 'number of clients, each connected to one node (default: the number of nodes)', integerAtLeast(1))
     .option('--ops <n>', 'total number of client operations per schedule (default: 20)', integerAtLeast(1))
     .option('--level <level>', 'isolation level for transactions (default: strict-serializable)')
+    .addOption(new Option('--topology <name>', 'neighbours offered to broadcast nodes, grid by default').choices(topologies))
     .optionsGroup('Schedules:')
     .option('--schedules <n>', 'number of schedules (default: 20)', integerAtLeast(1))
     .option('--seed <n>', 'seed of the first schedule, incremented for each later schedule (default: 1)', integerAtLeast(0))
     .addOption(new Option('--strategy <name>', 'scheduling strategy, delays by default').choices(maelstromStrategies))
     .option('--drops <n>', 'maximum number of dropped messages between nodes per schedule (default: 0)', integerAtLeast(0))
     .option('--duplicates <n>', 'maximum number of duplicated messages between nodes per schedule (default: 0)', integerAtLeast(0))
-    .option('--partitions <n>', 'maximum number of network partitions per schedule (default: 0)', integerAtLeast(0))
+    .option('--partitions <n>', 'maximum number of network partitions per schedule (default: 1)', integerAtLeast(0))
     .addOption(
       new Option(
         '--clock <clock>',
@@ -70,6 +74,7 @@ export const defineMaelstrom: Command = (command, io, end) => {
     .option('--out <file>', 'save the minimized failing schedule')
     .option('--replay <file>', 'replay a schedule saved with --out')
     .option('--json', 'print the result as a single JSON document')
+    .option(...acceptOption, collect)
     .option(...failOnWarningOption)
     .addHelpText('after', help)
     .action(async (args: readonly string[], flags: Flags) => end(await maelstrom(args, flags, io)))
@@ -107,8 +112,8 @@ function runOrReplay(
   { cwd: folder }: Io,
   callbacks: Pick<MaelstromOptions, 'signal' | 'onRun'>,
 ): Promise<MaelstromResult> {
-  const { bin, workload, replay, timeLimit, out, json: _, failOnWarning: __, ...rest } = flags
-  const common = { folder, ...callbacks, ...(timeLimit === undefined ? {} : { timeMs: timeLimit }) }
+  const { bin, workload, replay, timeLimit, out, accept, json: _, failOnWarning: __, ...rest } = flags
+  const common = { folder, ...callbacks, ...(accept && { accept }), ...(timeLimit === undefined ? {} : { timeMs: timeLimit }) }
   if (replay !== undefined) {
     const conflictingFlag = workload !== undefined ? 'workload' : Object.keys(rest)[0]
     if (conflictingFlag !== undefined)
@@ -129,7 +134,7 @@ function programFiles(bin: string | undefined, args: readonly string[]): readonl
 }
 
 function formatResult(result: MaelstromResult, args: readonly string[], { out, replay }: Flags, printing: TextOutputOptions): string {
-  const lines = [showMaelstrom(result, { width: printing.width, colours: printing.colour }), warningsText(result.warnings, printing)]
+  const lines = [showMaelstrom(result, { width: printing.width, colours: printing.colour }), caveatsText(result, printing)]
   const omitted = result.document?.needsArgs ? referToSecretSettings(` -- ${args.map(shellQuote).join(' ')}`) : ''
   if (result.document !== null && out !== undefined) lines.push(`replay: ${launcher()} maelstrom --replay ${shellQuote(out)}${omitted}\n`)
   else if (result.document !== null && replay === undefined) lines.push('to save this schedule and replay it, add --out FILE\n')

@@ -26,10 +26,7 @@ export const broadcast: Workload = {
   request: ({ f, value }) => (f === 'add' ? { type: 'broadcast', message: value } : { type: 'read' }),
   answer: ({ f }, reply) =>
     f === 'add' ? requireAcknowledgement(reply, 'broadcast_ok') : requireElements(requireField(reply, 'messages', 'read_ok')),
-  setup: (_, nodes) => ({
-    type: 'topology',
-    topology: Object.fromEntries(nodes.map((node) => [node, nodes.filter((one) => one !== node)])),
-  }),
+  hasTopology: true,
   final: [{ f: 'read', value: null }],
   check: (run) => checkSets(run, verifyBroadcast),
 }

@@ -29,8 +29,8 @@ export interface Workload {
   answer(operation: ClientRequest, reply: Body, session: ClientSession): Value
   /** Returns the result if an error code is a regular outcome, such as a read of a missing key, otherwise null. */
   resultOfError?(operation: ClientRequest, code: Integer): { readonly value: Value } | null
-  /** Builds a message that each node receives after `init` and must acknowledge. */
-  setup?(node: string, nodes: readonly string[]): Body
+  /** Whether each node receives a `topology` request after `init`, which it must acknowledge. */
+  readonly hasTopology?: true
   /** The operations to run on every node after recovery. */
   readonly final: readonly ClientRequest[]
   /**

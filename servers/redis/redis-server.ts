@@ -236,7 +236,7 @@ export async function redisFor({ url }: RedisSelection, sandbox: () => ServerSan
 function warnOfEviction(memoryInfo: string): readonly string[] {
   const policy = /^maxmemory_policy:(\S+)/m.exec(memoryInfo)?.[1] ?? 'noeviction'
   if (policy === 'noeviction' || /^maxmemory:0\s/m.test(memoryInfo)) return []
-  return [`The server evicts keys when its memory is full (maxmemory-policy ${policy}). An eviction during the run can change the verdict.`]
+  return [`The server evicts keys when its memory is full (maxmemory-policy ${policy}). An eviction during the run counts as a lost write.`]
 }
 
 async function loadClient(): Promise<typeof Redis> {
