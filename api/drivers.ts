@@ -70,6 +70,7 @@ export type { Difference, Failure } from '../traces/validation/failure.ts'
 export { type Log, type LogEvent, type LogHeader, readLog } from '../traces/validation/log.ts'
 export { showValidation, type ValidationTextOptions } from '../traces/validation/show-validation.ts'
 export { type ValidateOptions, type Validation, validate } from '../traces/validation/validate.ts'
+export type { LogViolation } from '../traces/validation/violation.ts'
 
 // Programs in any language
 

@@ -97,7 +97,8 @@ export async function evaluateConforms(
   ])
   const result = await fuzz(model, await resolveTarget(model, target, callerFiles), toCheckOptions('fuzz', options))
   const repeat = result.divergence === null ? '' : `To repeat the walk, add the options { seed: ${result.divergence.seed}, runs: 1 }.`
-  const outcome = { pass: result.verdict === 'conforms', message: () => `${showFuzz(result)}${repeat}` }
+  const gaps = formatCaveats({ gaps: result.gaps }).join('\n')
+  const outcome = { pass: result.verdict === 'conforms', message: () => `${showFuzz(result)}${repeat || gaps}` }
   return applyCaveats(false, 'fuzz', outcome, result, options)
 }
 
@@ -113,7 +114,8 @@ export async function evaluateDatabase(target: string, options: DatabaseCheckOpt
 export function evaluateExplainedBy(isNegated: boolean, log: unknown, model: Model, options: ValidateOptions = {}): AssertionOutcome {
   if (!Array.isArray(log)) throw badArgument('expected a list of events, such as { action, args, state }')
   const validation = validate(requireModel(model), log as readonly LogEvent[], options)
-  const pass = validation.verdict === 'explained' || (validation.verdict === 'inconclusive' && isNegated)
+  // A log that violates a property is not impossible, so it fails both ways.
+  const pass = validation.verdict === 'explained' || (validation.verdict !== 'impossible' && isNegated)
   return { pass, message: () => showValidation(validation, options.where === undefined ? {} : { where: options.where }) }
 }
 

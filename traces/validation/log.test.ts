@@ -122,7 +122,7 @@ describe('validate with invalid input', () => {
   })
 
   it('rejects an action that has no instances with the given constants', () => {
-    expect(errorOf(() => validate(raft, [{ action: 'retry', args: [[0, 1]] }]))).toBe(
+    expect(errorOf(() => validate(raft, [{ action: 'retry', args: [[0, 1]] }], { constants: { drops: 0 } }))).toBe(
       'log: event 1: action retry cannot occur with these constants; change them',
     )
     expect(validate(raft, [{ action: 'retry', args: [[0, 1]] }], { constants: { drops: 1 } }).verdict).toBe('impossible')

@@ -1,6 +1,7 @@
 /** Formats the result of `validate` for a terminal. */
 import { match } from 'ts-pattern'
 import type { Json, TraceStep } from '../../checker/index.ts'
+import { formatConstants } from '../../checker/internal.ts'
 import { countBy } from '../../core/collections.ts'
 import { badHistoryOption } from '../../core/history-options.ts'
 import { validateOptions } from '../../core/options.ts'
@@ -11,6 +12,7 @@ import { literal } from '../drawing/literal.ts'
 import type { Difference, Failure } from './failure.ts'
 import type { LogEvent } from './log.ts'
 import type { Validation } from './validate.ts'
+import type { LogViolation } from './violation.ts'
 
 /** The options of `showValidation`. */
 export interface ValidationTextOptions {
@@ -22,12 +24,17 @@ export interface ValidationTextOptions {
   readonly colour?: boolean
 }
 
-/** Returns the verdict and, if the log is not fully explained, the first unexplained event with the steps that the model allows instead. */
+/** Returns the verdict, followed by the violated property, or by the first unexplained event with the steps that the model allows instead. */
 export function showValidation(validation: Validation, options: ValidationTextOptions = {}): string {
   validateOptions('showValidation', options, { where: true, width: true, colour: true }, badHistoryOption)
   const { where = 'log', width = 80, colour = false } = options
-  const { failure } = validation
-  const lines = [...summaryLines(validation, where), ...(failure === null ? [] : [[], ...failureLines(validation, failure)])]
+  const { failure, violation } = validation
+  const details = [
+    ...limitLines(validation),
+    ...(failure === null ? [] : failureLines(validation, failure)),
+    ...(violation === null ? [] : violationLines(validation, violation)),
+  ]
+  const lines = [...summaryLines(validation, where), ...(details.length === 0 ? [] : [[], ...details])]
   return renderLines(
     lines.flatMap((line) => wrap(line, { width, indent: indentOf(line), linesMax: 6 })),
     colour,
@@ -38,21 +45,24 @@ const shownMax = 12
 const valueWidthMax = 60
 
 function summaryLines(validation: Validation, where: string): StyledText[] {
-  const { verdict, model, explained, events, failure } = validation
+  const { verdict, model, explained, events, failure, violation, lifted } = validation
   const [mark, colour] = match<Validation['verdict'], [string, 'green' | 'red' | 'yellow']>(verdict)
     .with('explained', () => ['✓', 'green'])
-    .with('impossible', () => ['✗', 'red'])
+    .with('impossible', 'violated', () => ['✗', 'red'])
     .with('inconclusive', () => ['?', 'yellow'])
     .exhaustive()
-  const location = failure === null ? where : failure.line === null ? `${where}, event ${explained + 1}` : `${where}:${failure.line}`
+  const at = failure ?? violation
+  const location = at === null ? where : at.line === null ? `${where}, event ${(violation?.index ?? explained) + 1}` : `${where}:${at.line}`
+  const raised = formatConstants(lifted)
   const title: StyledText = [span(`${mark} ${verdict}`, ['bold', colour]), span(`: ${visible(location)}`)]
   const constants = Object.entries(validation.constants).map(([name, value]) => `${name}=${value}`)
   const about = [model, ...validation.bugs.map((bug) => `bug ${bug}`), constants.join(' '), formatEffort(validation)]
   return [
-    failure === null ? title : [...title, span(` ${visible(eventText(failure.event))}`)],
+    at === null ? title : [...title, span(` ${visible(eventText(at.event))}`)],
     [span(`  ${visible(about.filter((text) => text !== '').join(' · '))}`, 'dim')],
     [],
     [span(describeExplanation(validation, explained === events ? plural(events, 'event') : `the ${plural(explained, 'event')} before it`))],
+    ...(raised === '' ? [] : [[span(visible(`the log exceeds the model's default bounds, which were raised to ${raised}`))]]),
   ]
 }
 
@@ -70,15 +80,33 @@ function describeExplanation({ trace, stepEvents, explained }: Validation, event
   return `${events} ${explained === 1 ? 'is' : 'are'} explained by ${plural(trace.steps.length, 'step')} of the model${unlogged}`
 }
 
+function limitLines({ limit }: Validation): StyledText[] {
+  if (limit === null) return []
+  const remedy = match(limit)
+    .with('hidden', () => 'allow more with --max-hidden (maxHidden)')
+    .with('bounds', () => "set the model's bounds with --set (constants), or log more")
+    .otherwise(() => 'raise the limit, or log more')
+  const text = limit === 'interrupted' ? 'the search was interrupted' : `the search reached its limit on ${limitNames[limit]}; ${remedy}`
+  return [[span(text, 'bold')]]
+}
+
+function violationLines({ verdict }: Validation, { property, message }: LogViolation): StyledText[] {
+  const heading: StyledText =
+    verdict === 'violated'
+      ? [span('every path that explains the log has a violation by this event', 'bold')]
+      : [span('the path that was found has a violation, and no other was found that avoids it')]
+  return [heading, [span(visible(`  ${property}: ${message}`))]]
+}
+
 function failureLines(validation: Validation, failure: Failure): StyledText[] {
-  const { verdict, limit, trace } = validation
-  const lines: StyledText[] = []
-  if (verdict === 'inconclusive') {
-    const remedy = limit === 'hidden' ? 'allow more with --max-hidden (maxHidden)' : 'raise the limit, or log more'
-    const what = limit === 'interrupted' ? 'the search was interrupted' : `the search reached its limit on ${limitNames[limit ?? 'states']}`
-    lines.push([span(`${what}${limit === 'interrupted' ? '' : `; ${remedy}`}`, 'bold')])
-    lines.push([span('the first unexplained event:')])
-  } else lines.push([span('the model does not allow this event at its position', 'bold')])
+  const { verdict, trace } = validation
+  const lines: StyledText[] = [
+    [
+      verdict === 'inconclusive'
+        ? span('the first unexplained event:')
+        : span('the model does not allow this event at its position', 'bold'),
+    ],
+  ]
   const inSome = failure.states === 1 ? '' : ` in some of the ${plural(failure.states, 'state')} that explain the preceding events`
   lines.push(...failure.differences.slice(0, shownMax).map(differenceText))
   if (failure.isNeverEnabled) lines.push([span(visible(`  ${actionText(failure.event)} is not enabled there`))])
@@ -108,6 +136,7 @@ const limitNames: Readonly<Record<NonNullable<Validation['limit']>, string>> = {
   walks: 'walks',
   interrupted: 'patience',
   hidden: 'consecutive hidden steps',
+  bounds: 'the hidden steps that larger bounds allow',
 }
 
 function differenceText({ step, of, path, logged, model }: Difference): StyledText {

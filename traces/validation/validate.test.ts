@@ -130,20 +130,20 @@ describe('a log that the model explains', () => {
     expect(() => validate(election, [misspelt])).toThrow('log: event 1: unknown field "stat"; did you mean "state"?')
   })
 
-  it('may leave the boundary of the model, but must respect its constants', () => {
+  it('may leave the boundary of the model, but must respect the constants that are set', () => {
     const timeouts: LogEvent[] = [0, 1, 2].map((i) => ({ action: 'timeout', args: [i] }))
     const found = validate(raft, timeouts)
     expect(found.verdict).toBe('explained')
     expect(showTrace(raft, found.trace)).toContain('after step 3')
     const again: LogEvent[] = [...timeouts, ...timeouts, { action: 'timeout', args: [0] }]
-    expect(validate(raft, again)).toMatchObject({ verdict: 'impossible', explained: 6 })
+    expect(validate(raft, again, { constants: { maxTerm: 2 } })).toMatchObject({ verdict: 'impossible', explained: 6 })
     expect(validate(raft, again, { constants: { maxTerm: 3 } }).verdict).toBe('explained')
   })
 
   it('may show a Raft leader stepping down only if stepsDown is set', () => {
     const log = ['candidate', 'leader', 'follower'].map((role) => ({ state: { 'server[0]': { role: { is: role }, currentTerm: 1 } } }))
     const verdicts = [0, 1].map((stepsDown) => {
-      const constants = { servers: 3, maxTerm: 1, maxLog: 0, crashes: 0, stepsDown }
+      const constants = { servers: 3, maxTerm: 1, maxLog: 0, crashes: 0, drops: 0, duplicates: 0, stepsDown }
       return validate(raft, log, { constants, hidden: ['*'] }).verdict
     })
     expect(verdicts).toEqual(['impossible', 'explained'])
