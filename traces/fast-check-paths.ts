@@ -21,6 +21,8 @@ export function toShrunkValues<C, T>(candidates: Iterable<C>, toValue: (candidat
 export interface PathOptions {
   /** The maximum number of steps. */
   readonly maxLength: number
+  /** The beginning of every path. By default, that is any initial state. */
+  readonly prefix?: StatePath | undefined
   /** Returns the length of the prefix at which a path failed, if recorded. */
   readonly needed?: (path: StatePath) => number | undefined
   /** Enables more expensive shrinking; see `shrinkPath`. */
@@ -37,7 +39,7 @@ export class PathArbitrary extends fc.Arbitrary<StatePath> {
   constructor(sim: Simulation, options: PathOptions) {
     super()
     this.#sim = sim
-    this.#initial = initialPaths(sim)
+    this.#initial = options.prefix === undefined ? initialPaths(sim) : [options.prefix]
     this.#options = options
   }
 

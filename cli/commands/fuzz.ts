@@ -14,8 +14,8 @@ import { addOptions } from '../options.ts'
 import { type CommandOption, commandText } from '../output/command-text.ts'
 import { isStdout, type OutputFile, redirectForOutputs, validateOutputs } from '../output/files.ts'
 import type { DriverFlags } from '../output/reproduce.ts'
-import { failOnWarningOption, type ResultFlags, reportResult } from '../output/result.ts'
-import { warningsText } from '../output/warnings.ts'
+import { acceptOption, failOnWarningOption, type ResultFlags, reportResult } from '../output/result.ts'
+import { caveatsText } from '../output/warnings.ts'
 import { withProgress } from '../output/with-progress.ts'
 import { integerAtLeast } from '../quantities.ts'
 import { attachDebugger, breakAtOption } from './attach-debugger.ts'
@@ -31,6 +31,7 @@ interface Flags extends TargetChoice, DriverFlags, ResultFlags {
   readonly set?: readonly string[]
   readonly bug?: readonly string[]
   readonly skipAction?: readonly string[]
+  readonly accept?: readonly string[]
   readonly runs?: number
   readonly steps?: number
   readonly seed?: number
@@ -47,13 +48,14 @@ export const defineFuzz: Command = (command, io, end) => {
     .option('--set <name=value>', 'override a constant of the model (repeatable)', collect)
     .option('--bug <name>', 'enable a known bug of the model, with constants that expose it (repeatable)', collect)
     .option('--skip-action <name>', 'leave an action of the model out of the walks (repeatable)', collect)
-    .option('--runs <n>', 'number of walks (default: 100)', integerAtLeast(1))
+    .option('--runs <n>', 'number of random walks (default: 100)', integerAtLeast(1))
     .option('--steps <n>', 'maximum number of steps per walk (default: 30)', integerAtLeast(1))
     .option('--seed <n>', 'seed of the first walk, incremented for each later walk (default: 1)', integerAtLeast(0))
     .option(...breakAtOption, integerAtLeast(1))
     .optionsGroup('Output:')
     .option('--out <file>', 'save the minimized diverging walk for `replay`')
     .option('--json', 'print the result as a single JSON document')
+    .option(...acceptOption, collect)
     .option(...failOnWarningOption)
   addSpecificationOptions(command, 'argument')
     .addHelpText('after', help)
@@ -75,7 +77,7 @@ Exit status: 0 no divergence, 1 diverged, 2 bad usage or input, 3 inconclusive,
 130 interrupted.`
 
 async function runFuzz(name: string, flags: Flags, baseIo: Io): Promise<number> {
-  const { on, set = [], bug = [], runs = 100, steps = 30, seed = 1, out, breakAt, json = false } = flags
+  const { on, set = [], bug = [], accept = [], runs = 100, steps, seed = 1, out, breakAt, json = false } = flags
   const writes: readonly OutputFile[] = [['--out', out, 'trace']]
   const io = redirectForOutputs(baseIo, writes, json)
   if (on === undefined && flags.driver === undefined)
@@ -101,7 +103,15 @@ async function runFuzz(name: string, flags: Flags, baseIo: Io): Promise<number> 
     requireDebuggable(target)
     await attachDebugger(io)
   }
-  const walkOptions = { constants: parseAssignments(set), bugs: [...new Set(bug)], skipActions: flags.skipAction ?? [], runs, steps, seed }
+  const walkOptions = {
+    constants: parseAssignments(set),
+    bugs: [...new Set(bug)],
+    skipActions: flags.skipAction ?? [],
+    accept,
+    runs,
+    seed,
+    ...(steps !== undefined && { steps }),
+  }
   // A walk that is being shrunk may never return, and then a second Ctrl-C leaves no time to save.
   const saving: FuzzOptions = out === undefined || isStdout(out) ? {} : { onDivergence: (trace) => saveTrace(trace, out, io, loaded) }
   const runWalks = (run: (options: FuzzOptions) => Promise<FuzzResult>): Promise<FuzzResult> =>
@@ -116,7 +126,7 @@ async function runFuzz(name: string, flags: Flags, baseIo: Io): Promise<number> 
   if (out !== undefined && divergence !== null) saveTrace(divergence.trace, out, io, loaded)
   const formatText = (printing: TextOutputOptions): string => {
     const shown = showFuzz(result, { width: printing.width, colours: printing.colour })
-    return `${shown}${warningsText(warnings, printing)}\n${followUpCommands(name, flags, result)}`
+    return `${shown}${caveatsText(result, printing)}\n${followUpCommands(name, flags, result)}`
   }
   return reportResult({ verdict: checkVerdicts[verdict], warnings, isInterrupted: interrupted, document: result, formatText }, flags, io)
 }
@@ -132,12 +142,13 @@ function progressText(progress: FuzzProgress, runs: number): string {
 
 /** Returns the `replay` and `reproduce` lines. After a divergence, the latter runs only the diverging walk. */
 function followUpCommands(model: string, flags: Flags, { divergence, seed }: FuzzResult): string {
-  const { set = [], bug = [], skipAction = [], runs, steps, out } = flags
+  const { set = [], bug = [], skipAction = [], accept = [], runs, steps, out } = flags
   const options: readonly CommandOption[] = [
     ...targetOptions(flags),
     ...set.map((one) => ['--set', one] as const),
     ...bug.map((one) => ['--bug', one] as const),
     ...skipAction.map((one) => ['--skip-action', one] as const),
+    ...accept.map((one) => ['--accept', one] as const),
     ['--runs', divergence === null ? runs : 1],
     ['--steps', steps],
     ['--seed', divergence?.seed ?? seed],

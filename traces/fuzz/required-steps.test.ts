@@ -77,13 +77,10 @@ describe('a message that the code never sent', () => {
 })
 
 describe('an action without a mapping', () => {
-  it('is named by an inconclusive verdict if it ends most walks, and otherwise by a warning', async () => {
+  it('is named by the verdict if it ends most walks, and otherwise by a gap', async () => {
     const results = await Promise.all([1, 5, 9, 13, 17, 21, 25, 29].map((seed) => fuzz(orders, createShop(1, {}), { seed, runs: 4 })))
-    for (const { runs, verdict, reason, warnings } of results) {
-      expect(verdict).toBe(runs.notComparable > 2 ? 'inconclusive' : 'conforms')
-      expect([reason, ...warnings].join().includes('drop')).toBe(runs.notComparable > 0)
-    }
-    expect(new Set(results.map(({ verdict }) => verdict)).size).toBe(2)
+    for (const { verdict, reason } of results) expect([verdict, reason]).toEqual(['inconclusive', expect.stringContaining('drop')])
+    expect(new Set(results.map(({ gaps }) => gaps[0]?.name))).toEqual(new Set([undefined, 'never-compared:drop']))
   })
 
   it('is listed as untested if it is skipped', async () => {

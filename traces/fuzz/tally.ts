@@ -30,6 +30,13 @@ export interface RunCounts {
   readonly diverged: number
 }
 
+/** The first reason for which an action ended a walk, and the number of walks that it ended. */
+interface Obstacle {
+  walks: number
+  readonly reason: string
+  readonly isRefusal: boolean
+}
+
 export class Tally {
   readonly #walks: Record<WalkResult['verdict'], number> = {
     conforms: 0,
@@ -42,10 +49,10 @@ export class Tally {
   readonly #actions: Map<string, number>
   readonly #prevented = new Map<string, number>()
   readonly #notComparable = new Map<string, number>()
-  /** The walks that each action has cut short, with the reason for the first. */
-  readonly #obstacles = new Map<string, { walks: number; readonly reason: string }>()
+  readonly #obstacles = new Map<string, Obstacle>()
   /** The actions of which some step had an outcome that the model allows. */
   readonly #compared = new Set<string>()
+  readonly #replaced = new Set<string>()
   #steps = 0
   #branches = 0
   #hasEffectiveStep = false
@@ -64,7 +71,9 @@ export class Tally {
     if (verdict === 'prevented') increment(this.#prevented, refusalOf(walk))
     if (verdict === 'not-comparable') increment(this.#notComparable, reason)
     for (const { action } of steps.at(-1)?.isAllowed ? path.transitions : path.transitions.slice(0, -1)) this.#compared.add(action)
-    if (verdict === 'prevented' || verdict === 'not-comparable') getOrMake(this.#obstacles, obstacle, () => ({ walks: 0, reason })).walks++
+    for (const action of walk.replaced) this.#replaced.add(action)
+    if (verdict === 'prevented' || verdict === 'not-comparable')
+      getOrMake(this.#obstacles, obstacle, () => ({ walks: 0, reason, isRefusal: verdict === 'prevented' })).walks++
   }
 
   /** Returns why the walks do not support a pass if more than half were cut short, and otherwise null. */
@@ -78,11 +87,18 @@ export class Tally {
     return `${formatCount(count)} of ${plural(taken, 'walk')} ended early${share} at ${action}: ${reason}`
   }
 
-  /** Returns a warning for each action that ended every walk that reached it. */
-  listImpassableActions(): string[] {
-    return [...this.#obstacles]
-      .filter(([action]) => !this.#compared.has(action))
-      .map(([action, { reason }]) => `Every walk that reached ${action} ended there: ${reason}.`)
+  /** Returns the actions of which no step has had an outcome that the model allows, in the model's order. */
+  listUncompared(): string[] {
+    return [...this.#actions.keys()].filter((action) => !this.#compared.has(action))
+  }
+
+  findObstacle(action: string): Obstacle | undefined {
+    return this.#obstacles.get(action)
+  }
+
+  /** Returns whether a walk made the call of an action, and the system chose another outcome that the model allows. */
+  wasReplaced(action: string): boolean {
+    return this.#replaced.has(action)
   }
 
   /** Whether any step so far has made a call that the implementation did not reject. */
