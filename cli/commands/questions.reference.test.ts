@@ -35,15 +35,16 @@ it.each([
   'chubby --set resource=trusts --set instantDelivery=true --property ordered',
   'dynamo --set W=1 --property durability',
   'dynamo --set R=1 --set W=1 --set writers=2 --set readers=0 --set context=true --property durability',
-])('check %s warns that it cannot fail, with a command that does', async (options) => {
+])('check %s is inconclusive because it cannot fail, with a command that does', async (options) => {
   const { status, stdout } = await runPrinted(`counterpoint check ${options}`, '--no-probe-bounds')
-  const [, command = ''] = /^warning: This check proves little with .*?\n {2}(counterpoint [^\n]*)/ms.exec(stdout) ?? []
-  expect([status, (await runPrinted(command)).status]).toEqual([0, 1])
+  const [, command = ''] = /^gap: This check proves little with .*?\n {2}(counterpoint [^\n]*)/ms.exec(stdout) ?? []
+  expect([status, (await runPrinted(command)).status]).toEqual([3, 1])
 })
 
-it('finds no phantom read under snapshots, and warns of write skew on a predicate', async () => {
+it('finds no phantom read under snapshots, and reports write skew on a predicate as a gap', async () => {
   const command = 'counterpoint check transactions --set control=snapshot-first-updater-wins --property P3'
-  expect((await runPrinted(command)).status).toBe(0)
+  expect((await runPrinted(command)).status).toBe(3)
+  expect((await runPrinted(command, '--set', 'workload=phantom')).status).toBe(0)
   await expectViolation(command)
 })
 
@@ -53,9 +54,9 @@ it('does not claim that a bound holds when the design never uses it', async () =
   expect(stdout).not.toContain('failovers=2')
 })
 
-it('searches beyond the bounds with the value that the question needs, even if it is more than one higher', async () => {
+it('keeps a bound that the user has set, and finds the violation with another fault', async () => {
   const { stdout } = await runPrinted('counterpoint check dynamo --set W=1 --set losses=1 --set drops=0 --property durability')
-  expect(stdout).toMatch(/warning: durability is violated with .*drops=2/s)
+  expect(stdout).toContain('violated: durability, with partitions=1\n')
 })
 
 it.each([

@@ -45,9 +45,9 @@ export function runPrinted(command: string, ...more: readonly string[]): Promise
   return runCli([...words, '--workers', '1', ...more])
 }
 
-/** Asserts that a command reports a violation, or that its first warning has a command that does. */
+/** Asserts that a command reports a violation, or that its first gap has a command that does. */
 export async function expectViolation(command: string): Promise<void> {
   const { status, stdout, stderr } = await runPrinted(command)
-  const suggested = status === 0 ? /^warning: .*?\n {2}(counterpoint [^\n]*)/ms.exec(stdout)?.[1] : undefined
+  const suggested = status === 3 ? /^gap: .*?\n {2}(counterpoint [^\n]*)/ms.exec(stdout)?.[1] : undefined
   expect(suggested === undefined ? status : (await runPrinted(suggested)).status, stdout + stderr).toBe(1)
 }

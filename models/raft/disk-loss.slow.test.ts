@@ -21,8 +21,8 @@ describe('a server that rejoins with an empty disk', () => {
     expect(check(raft, { constants, properties: ['electionSafety'] }).verdict).toBe(verdict)
   })
 
-  it('cannot occur without a crash, of which a pass warns', () => {
-    const { verdict, warnings } = check(raft, { constants: { ...oneElection, diskLoss: 1, crashes: 0 } })
-    expect([verdict, warnings]).toEqual(['holds', [expect.stringContaining('a disk is lost only in a crash')]])
+  it('cannot occur without a crash, so such a check is inconclusive', () => {
+    const { verdict, gaps } = check(raft, { constants: { ...oneElection, diskLoss: 1, crashes: 0 } })
+    expect([verdict, gaps]).toMatchObject(['inconclusive', [{ cause: expect.stringContaining('a disk is lost only in a crash') }]])
   })
 })

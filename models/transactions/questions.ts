@@ -213,11 +213,12 @@ function deriveWorkload(question: Question<Settings>): void {
   const c = question.constants
   const named = Object.entries(tests).flatMap(([name, test]) => (question.properties.includes(name) ? [test] : []))
   const ofCheck = testsByCheck[c.check]
+  // The outcomes are claims about the workload itself, which may well have no conflict.
+  const isAboutOutcomes = c.check === 'outcomes' || question.properties.join() === 'serialOutcome'
   for (const { usual, byControl, canViolate } of named.length > 0 || ofCheck === undefined ? named : [ofCheck]) {
     const [workload, why] = byControl?.[c.control] ?? usual
     const { programs } = resolveWorkload(c.workload)
-    // The outcomes are claims about the workload itself, which may well have no conflict.
-    const isVacuous = c.check !== 'outcomes' && (!hasConflict(programs) || canViolate?.(programs) === false)
+    const isVacuous = !isAboutOutcomes && (!hasConflict(programs) || canViolate?.(programs) === false)
     if (isVacuous || (named.length > 1 && !question.isSet('workload'))) question.require({ workload }, why)
     else question.choose({ workload }, why)
   }
