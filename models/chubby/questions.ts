@@ -46,8 +46,8 @@ const examples: readonly ExampleQuestion[] = [
   },
   {
     question: 'Do sessions survive a fail-over of the master?',
-    answer: 'Yes, if the grace period covers the outage.',
-    command: 'counterpoint check chubby --set grace=2 --set outage=2 --property survival',
+    answer: 'Yes, if the grace period covers the outage. If the next master fails before it hears from a client, the two outages add up.',
+    command: 'counterpoint check chubby --set grace=2 --set outage=2 --set failovers=1 --property survival',
     status: 0,
   },
   {

@@ -24,7 +24,9 @@ describe('custom client programs', () => {
     ['ww', 'linearizable', 'a read can miss'],
     ['rw', 'readYourWrites', 'a client has to read after it writes'],
   ])('%j cannot violate %s, which is a gap', (clients, guarantee, message) => {
-    expect(check(replication, { constants: { clients, check: guarantee } }).gaps).toMatchObject([{ cause: expect.stringContaining(message) }])
+    expect(check(replication, { constants: { clients, check: guarantee } }).gaps).toMatchObject([
+      { cause: expect.stringContaining(message) },
+    ])
   })
 
   it.each(['readYourWrites', 'monotonicReads'])('keep %s with session tokens, but not at any replica', { tags: 'slow' }, (guarantee) => {

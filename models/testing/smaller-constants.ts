@@ -50,8 +50,7 @@ export function smallerConstants(model: Model, bug: string, limits: Pick<CheckOp
   const { constants } = program(model, { bugs: [bug] })
   const { violates = '', constants: named = {} } = model.bugs[bug] ?? { about: '' }
   const baseline = check(model, { constants, checkPurity: false })
-  if (getSearchVerdict(baseline) !== 'holds')
-    throw new Error(`${model.name} without the bug ${bug} does not hold with the bug's constants`)
+  if (getSearchVerdict(baseline) !== 'holds') throw new Error(`${model.name} without the bug ${bug} does not hold with the bug's constants`)
   const tried: ConstantChange[] = []
   const found: ConstantChange[] = []
   const undecided: ConstantChange[] = []
