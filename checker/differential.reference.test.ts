@@ -28,6 +28,7 @@ import { pinnedModels } from './testing/pinned-models.ts'
 import { randomModel } from './testing/random-model.ts'
 import { isStored, type ReferenceResult, referenceExplore } from './testing/reference.ts'
 import { replay } from './testing/replay.ts'
+import { getSearchVerdict } from './testing/search-verdict.ts'
 import { createCheck, eagerCaches } from './testing/settings.ts'
 import { wideModel } from './testing/wide-model.ts'
 
@@ -76,7 +77,7 @@ describe('on random models', () => {
       expect(Object.fromEntries(propertyResults)).toEqual(verdictsOf(p, reference))
       const verdicts = Object.values(result.properties).map(({ verdict }) => verdict)
       const isOpen = verdicts.length === 0 || verdicts.includes('inconclusive')
-      expect(result.verdict).toBe(verdicts.includes('violated') ? 'violated' : isOpen ? 'inconclusive' : 'holds')
+      expect(getSearchVerdict(result)).toBe(verdicts.includes('violated') ? 'violated' : isOpen ? 'inconclusive' : 'holds')
     })
   })
 

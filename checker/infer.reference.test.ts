@@ -88,7 +88,7 @@ function expectSameVerdicts({ instance, reference, source }: Subject, result: Ch
 function expectSameValues(subject: Subject): CheckResult {
   const { model, reference, source } = subject
   const result = check(model, { ...inferring, checkPurity: true })
-  expect(result.warnings.join(), source).not.toMatch(/plain JavaScript/)
+  expect(result.summary, source).not.toMatch(/plain JavaScript/)
   expectSameVerdicts(subject, result)
   if (!isInferred(result)) return result
   const listNeverEnabled = (actions: CheckResult['actions']): string[] =>

@@ -2,6 +2,7 @@
  * Compares ordinary code on the state with the same code on plain arrays, records and sets: for every kind of slot, in every kind of model function,
  * in the engine with and without its caches, and in the interpreter. The code runs inside `try`, so a rejection must also survive `catch`.
  */
+
 import assert from 'node:assert'
 import util from 'node:util'
 import v8 from 'node:v8'
@@ -32,6 +33,7 @@ import { loadWithWrappers } from './language/calls/model-scope.ts'
 import type { Slot } from './language/slots.ts'
 import { anyReads, listReads, listWrites, recordReads, recordWrites, setReads, setWrites } from './testing/ordinary-code.ts'
 import { referenceExplore } from './testing/reference.ts'
+import { getSearchVerdict } from './testing/search-verdict.ts'
 
 enableMapSet()
 
@@ -187,8 +189,8 @@ function modelOf(subject: Subject, extend: (on: Untyped) => object, parts: objec
 }
 
 const explorers: Readonly<Record<string, (model: Model) => boolean>> = {
-  cached: (model) => check(model, { checkPurity: false }).verdict === 'holds',
-  uncached: (model) => check(model, { checkPurity: false, memoize: false }).verdict === 'holds',
+  cached: (model) => getSearchVerdict(check(model, { checkPurity: false })) === 'holds',
+  uncached: (model) => getSearchVerdict(check(model, { checkPurity: false, memoize: false })) === 'holds',
   interpreted: (model) => Object.keys(referenceExplore(program(model)).found).length === 0,
 }
 

@@ -176,10 +176,11 @@ describe('a plain field', () => {
     expect(() => check(script(() => ({ started: [] }), [() => 0], undefined, { actions }))).toThrow('no longer lists {"id":1}')
   })
 
-  it('warns of a weak collection that outlives a step', () => {
-    const warn = (effect: string) => check(compileModel('job: {}', [effect])).warnings.filter((text) => text.includes('WeakSet'))
-    expect(warn('(Box.marks ??= new WeakSet()).add(s.job)')).toEqual([expect.stringContaining('/models/user.js:2:')])
-    expect(warn('new WeakSet().add(s.job).add(s)')).toEqual([])
+  it('reports a weak collection that outlives a step', () => {
+    const listCauses = (effect: string) =>
+      check(compileModel('job: {}', [effect])).gaps.flatMap(({ name, cause }) => (name === 'weak-collection' ? cause : []))
+    expect(listCauses('(Box.marks ??= new WeakSet()).add(s.job)')).toEqual([expect.stringContaining('/models/user.js:2:')])
+    expect(listCauses('new WeakSet().add(s.job).add(s)')).toEqual([])
   })
 
   it('rejects a change to a constant by the last property', () => {
@@ -394,12 +395,12 @@ describe('a model with plain fields', () => {
     [(s) => (s.job = s.jobs.first), 1],
     [(s) => (s.job = s.jobs.shift()), 0],
     [(s) => s.jobs.push({ ...s.job }), 0],
-  ])('warns if a step changes an object that is in both a field and a slot: %s', (step, count) => {
+  ])('has a gap if a step changes an object that is in both a field and a slot: %s', (step, count) => {
     const state = () => ({ job: { n: 0 }, jobs: fifo([{ n: 1 }]), last: cell({}) })
     const steps: Effect[] = [step, (s) => (s.job.n = 2)]
-    expect(check(script(state, [step])).warnings).toEqual([])
-    expect(check(script(state, steps)).warnings).toEqual(Array(count).fill(expect.stringContaining('in plain JavaScript')))
-    expect(check(script(state, steps, () => 0, { valueSemantics: true })).warnings).toEqual([])
+    expect(check(script(state, [step])).gaps).toEqual([])
+    expect(check(script(state, steps)).gaps).toMatchObject(Array(count).fill({ name: 'differs-from-javascript' }))
+    expect(check(script(state, steps, () => 0, { valueSemantics: true })).gaps).toEqual([])
   })
 
   const voters = (createVoter: () => object) =>
@@ -442,8 +443,9 @@ describe('a model with plain fields', () => {
 it.each([
   ['objects of the state', 1, (s: Any) => s.jobs],
   ['computed records', 0, (s: Any) => s.jobs.map((_: unknown, index: number) => ({ index }))],
-])("gives fair: 'each' over %s %i warnings", (_, count, over) => {
+])("gives fair: 'each' over %s %i gaps", (_, count, over) => {
   const actions = (on: Any) => ({ run: on.action({ fair: 'each', over, then: (s: Any) => void Object.assign(s.jobs[0], { done: true }) }) })
-  const { warnings } = check(script(() => ({ jobs: [{ done: false }] }), [() => {}], undefined, { actions }))
-  expect(warnings).toEqual(Array(count).fill(expect.stringContaining('List their IDs')))
+  const properties = (on: Any) => ({ ends: on.eventually((s: Any) => s.jobs[0].done) })
+  const { gaps } = check(script(() => ({ jobs: [{ done: false }] }), [() => {}], undefined, { actions, properties }))
+  expect(gaps).toMatchObject(Array(count).fill({ name: 'changing-fairness:run' }))
 })

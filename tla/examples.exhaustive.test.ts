@@ -44,8 +44,8 @@ describe.skipIf(!hasClones)(`published results${skipNote} of`, () => {
     // The modules that it extends are in its folder, and must be unchanged too.
     locate(dirname(module))
     const run = async () => check(loadTla(locate(module), { config: locate(config) }))
-    const { verdict, distinct, depth, warnings } = await run()
-    expect(warnings.filter((warning) => warning.includes('PlusCal'))).toEqual([])
+    const { verdict, distinct, depth, untested } = await run()
+    expect(untested.filter((text) => text.includes('PlusCal'))).toEqual([])
     expect(verdict).toBe(inconclusive.includes(name) ? 'inconclusive' : published.result === 'success' ? 'holds' : 'violated')
     // A specification without a behaviour has no state count.
     if (!published.distinct) return

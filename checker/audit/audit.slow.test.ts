@@ -13,10 +13,11 @@ import type { StateDraft, StateView } from '../language/state.ts'
 import type { CheckResult } from '../search/result.ts'
 import { withSettings } from '../settings.ts'
 import { MemoryJournal } from '../testing/memory-journal.ts'
+import { getSearchVerdict } from '../testing/search-verdict.ts'
 import { compileModel, prelude } from '../testing/text-model.ts'
 
-function listDifferences({ warnings }: CheckResult): string[] {
-  return warnings.filter((text) => text.includes('in plain JavaScript'))
+function listDifferences({ gaps }: CheckResult): string[] {
+  return gaps.flatMap(({ name, cause, remedy }) => (name === 'differs-from-javascript' ? `${cause} ${remedy}` : []))
 }
 
 function changeSpec(model: Model, changes: Partial<Model['spec']>): Model {
@@ -148,11 +149,15 @@ function compileExample([state, actions, property]: Example): Model {
   return compileModel(`n: cell(0), ${state}`, actions, property)
 }
 
-it.each(differing)('warns of a difference and keeps the result: %s %j', (...example) => {
+it.each(differing)('reports a difference and keeps the counts: %s %j', (...example) => {
   const result = check(compileExample(example as unknown as Example))
   expect(listDifferences(result)[0]).toMatch(/^\/models\/user\.js:\d+:\d+: /)
   const declared = check(changeSpec(compileExample(example as unknown as Example), { valueSemantics: true }))
-  expect([listDifferences(declared), declared.verdict, declared.distinct]).toEqual([[], result.verdict, result.distinct])
+  expect([listDifferences(declared), getSearchVerdict(declared), declared.distinct]).toEqual([
+    [],
+    getSearchVerdict(result),
+    result.distinct,
+  ])
 })
 
 it.each(agreeing)('is silent if order and identity change no result: %s %j', (...example) => {
@@ -174,12 +179,14 @@ it.each<CheckOptions>([{}, { memoize: false }, { strategy: 'dfs' }, { strategy: 
 )
 
 it('does not run without the purity check', () => {
-  expect(check(compileExample(shared), { checkPurity: false }).warnings).toEqual([])
+  expect(listDifferences(check(compileExample(shared), { checkPurity: false }))).toEqual([])
 })
 
 it('replays a counterexample that is too long for the sample', () => {
   const model = compileExample(['x: cell(A)', ['s.n++', 's.n = 0'], 'always((s) => s.n < 100 || s.x === A)'])
-  expect(check(model).warnings).toEqual([expect.stringMatching(/After 70 steps → a0 .* property p is true in plain JavaScript, but false/)])
+  expect(listDifferences(check(model))).toEqual([
+    expect.stringMatching(/After 70 steps → a0 .* property p is true in plain JavaScript, but false/),
+  ])
 })
 
 it('replays the steps before a checkpoint too', () => {
@@ -187,7 +194,7 @@ it('replays the steps before a checkpoint too', () => {
   const journal = new MemoryJournal()
   check(create(), withSettings({ checkpointIntervalMs: 0 }, { journal, maxDepth: 5 }))
   expect(journal.saved).not.toBeNull()
-  expect(check(create(), { journal }).warnings).toEqual([expect.stringContaining('After a0, n is 9')])
+  expect(listDifferences(check(create(), { journal }))).toEqual([expect.stringContaining('After a0, n is 9')])
 })
 
 it('reports that it was interrupted', () => {
@@ -227,14 +234,14 @@ it('leaves the constants of the model unchanged', () => {
       s.job.seen.clear()
     },
   )
-  expect(check(model)).toMatchObject({ distinct: 2, warnings: [] })
+  expect(check(model)).toMatchObject({ distinct: 2, gaps: [] })
   expect(initial).toEqual(create())
 })
 
 it.each([
   [0, 1],
   [3, 0],
-])('if a codec keeps counts up to %i of 3, gives %i warnings', (max, count) => {
+])('if a codec keeps counts up to %i of 3, gives %i gaps', (max, count) => {
   class Counter {
     #count: number
     constructor(count: number) {
@@ -256,7 +263,7 @@ it.each([
       s.last = s.counter.add(1)
     },
   )
-  expect(check(changeSpec(model, { codecs: { Counter: codec } })).warnings).toEqual(
+  expect(listDifferences(check(changeSpec(model, { codecs: { Counter: codec } })))).toEqual(
     Array(count).fill(expect.stringMatching(/last is 2 .* codec/)),
   )
 })
@@ -274,7 +281,7 @@ it.each([true, false])('rejects an effect that adds to a set outside the state, 
 })
 
 describe.each([{}, { field: 0 }])('beside the plain fields %j', (fields) => {
-  it.each([true, false])('follows messages and crashes, and warns only if an object is shared after them: %s', (isShared) => {
+  it.each([true, false])('follows messages and crashes, and has a gap only if an object is shared after them: %s', (isShared) => {
     const model = defineModel({
       name: 'm',
       about: '',
@@ -339,7 +346,7 @@ function generateBodies(random: Random): string[] {
   return [0, 1, 2].map(() => `s.t++; ${statement()}; ${random(2) === 0 ? statement() : ''}`)
 }
 
-it('warns of most random programs that differ from plain JavaScript, and of no others', () => {
+it('reports most random programs that differ from plain JavaScript, and no others', () => {
   const cells = Object.entries({
     t: '0',
     out: '0',
@@ -367,7 +374,7 @@ it('warns of most random programs that differ from plain JavaScript, and of no o
       path.reduce((state, action) => (take(state, { action: `a${action}`, args: [] }) as Transition).after, initialStates()[0] as State)
     return paths.every((path) => canonicalKey(follow(path)) === canonicalKey(replay(path)))
   }
-  // About one program in ten differs. The examples are not selected by their warnings, so the audit misses its usual share of them.
+  // About one program in ten differs. The examples are not selected by their gaps, so the audit misses its usual share of them.
   const programs = fc.noBias(fc.integer()).map((seed) => generateBodies(seeded(seed)))
   const differing = findExamples(programs, effort(2) + 6, (bodies) => ignoreUserError(() => agrees(bodies)) === false)
   const random = seeded(Number(process.env['FUZZ_SEED'] ?? 1))

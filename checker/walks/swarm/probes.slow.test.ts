@@ -14,19 +14,19 @@ function defineCounters(isBad: string): Model {
 
 describe('the walks beyond the bounds', () => {
   it.each([
-    ['s.a === 2 && s.c === 2', 'a=2 and c=2', { a: 2, c: 2 }],
-    ['s.a + s.b + s.c === 6', 'a=2 and b=2 and c=2', { a: 2, b: 2, c: 2 }],
-  ])('name exactly the raises that %s needs, with options that reproduce it', (isBad, raises, constants) => {
+    ['s.a === 2 && s.c === 2', { a: 2, c: 2 }],
+    ['s.a + s.b + s.c === 6', { a: 2, b: 2, c: 2 }],
+  ])('name exactly the raises that %s needs, with options that reproduce it', (isBad, constants) => {
     const model = defineCounters(isBad)
-    const { verdict, warnings, probes } = check(model, { probeBounds: true, checkPurity: false })
-    expect([verdict, warnings]).toEqual(['holds', [`p is violated with ${raises}.`]])
-    const options = probes?.[0]?.options
+    const { verdict, beyondBounds } = check(model, { probeBounds: true, checkPurity: false })
+    expect([verdict, beyondBounds?.constants]).toEqual(['violated', constants])
+    const options = beyondBounds?.options
     expect(options).toEqual({ constants, strategy: 'swarm' })
     expect(check(model, { ...options, checkPurity: false }).verdict).toBe('violated')
   })
 
   it('add nothing to a violation that one raise shows', () => {
-    const { warnings } = check(defineCounters('s.a === 2'), { probeBounds: true, checkPurity: false })
-    expect(warnings).toEqual(['p is violated with a=2.'])
+    const { beyondBounds } = check(defineCounters('s.a === 2'), { probeBounds: true, checkPurity: false })
+    expect(beyondBounds?.constants).toEqual({ a: 2 })
   })
 })

@@ -1,7 +1,9 @@
 /** Compares Counterpoint with TLC on generated input. */
+
 import { join } from 'node:path'
 import { check } from '../../../checker/index.ts'
 import { withSettings } from '../../../checker/settings.ts'
+import { getSearchVerdict } from '../../../checker/testing/search-verdict.ts'
 import { UserError } from '../../../core/errors.ts'
 import { seeded } from '../../../core/random.ts'
 import { loadTla } from '../../index.ts'
@@ -74,8 +76,8 @@ function checkWithCounterpoint(files: Readonly<Record<string, string>>, evaluati
     const result = withFiles(files, (directory) =>
       check(loadTla(join(directory, 'Test.tla'), { strict: evaluation === 'strict' }), options),
     )
-    const message = [...result.violations.map((violation) => violation.message), ...result.warnings].join('\n')
-    if (result.verdict === 'holds') return { verdict: 'holds', distinct: result.distinct, message }
+    const message = [...result.violations.map((violation) => violation.message), ...result.warnings, ...result.untested].join('\n')
+    if (getSearchVerdict(result) === 'holds') return { verdict: 'holds', distinct: result.distinct, message }
     return { verdict: result.verdict, message: [message, ...Object.values(result.properties).map((each) => each.message)].join(' ') }
   } catch (error) {
     return error instanceof UserError
