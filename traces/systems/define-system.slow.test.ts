@@ -451,7 +451,7 @@ describe('a counterexample', () => {
 
     it('is reproduced if the store discards the earlier statements, and commits the later ones one by one', async () => {
       const { anomalies } = await define(aborting('autocommitted', 'ignored')).check({ only })
-      expect(anomalies).toMatchObject([{ verdict: 'reproduced', reason: expect.stringContaining('a write of y, which is lost') }])
+      expect(anomalies).toMatchObject([{ verdict: 'reproduced', reason: expect.stringContaining('fractured-read') }])
     })
 
     const isRefusal = (error: unknown): boolean => (error as Error).message === 'lock timeout'
