@@ -53,7 +53,7 @@ describe('the broadcast workload', () => {
     })`
 
   it('is violated on the grid if nodes do not relay, and replays a schedule without a topology on a full mesh', async () => {
-    const options = { bin: programs.node(oneHop), workload: 'broadcast', schedules: 1, ops: 4, partitions: 0 }
+    const options = { bin: programs.node(oneHop), workload: 'broadcast', schedules: 1, ops: 9, partitions: 0, shrinkRuns: 0 }
     expect((await runMaelstrom({ ...options, topology: 'total' })).verdict).toBe('holds')
     const document = (await runMaelstrom(options)).document as ScheduleDocument
     expect((await replayMaelstrom(readSchedule(writeSchedule(document), 'saved'))).verdict).toBe('violated')

@@ -173,9 +173,9 @@ describe('actions', () => {
     expect((await fuzz(cache, { ...options, linearizable: register }, { runs: 3 })).reason).toContain('linearizable is violated')
   })
 
-  it('warn if no result could violate linearizable', async () => {
-    const { warnings } = await fuzz(cache, { ...options, linearizable: register }, { runs: 1, skipActions: ['read'] })
-    expect(warnings).toEqual([expect.stringContaining('linearizable was not tested')])
+  it('have a gap if no result could violate linearizable', async () => {
+    const { verdict, gaps } = await fuzz(cache, { ...options, linearizable: register }, { runs: 1, skipActions: ['read'] })
+    expect([verdict, gaps.map(({ name }) => name)]).toEqual(['inconclusive', ['untested-property:linearizable']])
   })
 
   it('are accepted by checkCluster', async () => {

@@ -137,8 +137,8 @@ describe('the passing of time', () => {
   })
 
   it('does not blame the code if a timeout has moved the clock, but still finds a wrong lease', async () => {
-    const { divergence, warnings } = await fuzz(defineLease(true), describeLease('date', 3000, 5000), few)
-    expect([divergence, warnings]).toEqual([
+    const { divergence, gaps } = await fuzz(defineLease(true), describeLease('date', 3000, 5000), few)
+    expect([divergence, gaps.map(({ cause }) => cause)]).toEqual([
       null,
       [expect.stringContaining("(timeout of 5,000 ms), which moved the clock ahead of the model's")],
     ])
@@ -170,9 +170,14 @@ describe('a timer that the model lacks', () => {
   const deadline = 'steering had to fire the timer that node 0 set in write(0) (timeout of 2,000 ms), which the model lacks'
 
   it('ends the comparison of the walks that it affects, and is named', async () => {
-    const { divergence, notComparable, warnings } = await fuzz(model, addDeadline('none'), few)
+    const { divergence, notComparable, gaps } = await fuzz(model, addDeadline('none'), few)
     expect([divergence, Object.keys(notComparable)]).toEqual([null, [deadline]])
-    expect(warnings).toEqual([expect.stringMatching(/timeout of 2,000 ms.*It caused a difference at receive.*observed state/)])
+    expect(gaps).toMatchObject([
+      {
+        name: 'steps-not-compared',
+        cause: expect.stringMatching(/timeout of 2,000 ms.*It caused a difference at receive.*observed state/),
+      },
+    ])
   })
 
   it('fails an assertion if it affects most walks', async () => {

@@ -1,13 +1,13 @@
 /**
  * Raises the constants marked `isBound` that the user did not set, as far as a log needs. They limit a check, and a real run ignores them.
  *
- * A **size** is a bound that adds slots or instances of actions, such as a number of servers. Any other bound is a **budget**, such as the
+ * A **size** is a bound that enlarges the initial state or adds instances of actions, such as a number of servers. Any other bound is a **budget**, such as the
  * highest term. A size is raised only for an event of the log, and never for hidden steps: servers that the run did not have could
  * otherwise form a quorum, and so explain a faulty log.
  */
 
 import { isUserError, type Program } from '../../checker/index.ts'
-import { type ConstantDecls, countElements, listRaisableBounds, raiseGenerously } from '../../checker/internal.ts'
+import { type ConstantDecls, countElements, initialValues, listRaisableBounds, raiseGenerously } from '../../checker/internal.ts'
 import { constraintsOf, hiddenActions } from './constraints.ts'
 import type { Attempt, BoundValues, Explainer, Explanation } from './explainer.ts'
 import type { LogEvent } from './log.ts'
@@ -120,7 +120,9 @@ function isSize(explainer: Explainer, { instance, lifted }: Explanation, name: s
   const measure = (at: number): number | null =>
     tryUserCode(() => {
       const raised = explainer.instantiate({ ...lifted, [name]: at })
-      return raised.shape.slots.length + countElements(raised)
+      // A budget may start at its own value, so only the structure of the initial state counts.
+      const initial = JSON.stringify(raised.shape.slots.map((slot) => initialValues(raised, slot)[0])).replace(/\d+/g, '0')
+      return initial.length + countElements(raised)
     })
   const larger = measure(value + 1)
   return larger !== null && larger !== measure(value)

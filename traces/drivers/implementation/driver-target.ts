@@ -97,12 +97,12 @@ export class DriverTarget implements Target {
    * Ends a run, and returns what its result must say about the variables.
    * @throws UserError `bad-driver` if the driver has misbehaved at any time
    */
-  conclude(): { readonly variables: ComparedVariables; readonly warnings: readonly string[] } {
+  conclude(): { readonly variables: ComparedVariables; readonly untested: readonly string[] } {
     const { process, variables } = this.adapter
     process.verify()
     const { notCompared } = variables
-    const warning = `The driver does not report these variables, so they were not compared: ${notCompared.join(', ')}.`
-    return { variables, warnings: notCompared.length === 0 ? [] : [warning] }
+    const scope = `the variables that the driver does not report: ${notCompared.join(', ')}`
+    return { variables, untested: notCompared.length === 0 ? [] : [scope] }
   }
 
   #variablesOf(sim: Simulation, state: State): ModelVariables {

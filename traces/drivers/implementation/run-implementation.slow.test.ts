@@ -48,7 +48,8 @@ describe('fuzzDriver', () => {
     expect(await fuzzPayments(correct)).toMatchObject({
       verdict: 'conforms',
       variables: { compared: ['charged'], notCompared: ['requests', 'calls'] },
-      warnings: [expect.stringContaining('not compared: requests, calls')],
+      untested: [expect.stringContaining('does not report: requests, calls')],
+      warnings: [],
     })
   })
 

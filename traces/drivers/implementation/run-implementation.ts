@@ -54,8 +54,8 @@ export async function fuzzDriver(model: Model, options: DriverFuzzOptions): Prom
 export async function fuzzProcess(model: Model, process: DriverProcess, options: WalkOptions): Promise<DriverFuzzResult> {
   const target = new DriverTarget(process, model)
   const result = await runWalks(model, target, options)
-  const { variables, warnings } = target.conclude()
-  return { ...concludeFuzz({ ...result, warnings: [...result.warnings, ...warnings] }, options), variables }
+  const { variables, untested } = target.conclude()
+  return { ...concludeFuzz({ ...result, untested: [...result.untested, ...untested] }, options), variables }
 }
 
 /**
