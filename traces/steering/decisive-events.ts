@@ -111,7 +111,7 @@ async function replacePrimary(run: ForcedRun): Promise<boolean> {
     const candidate = run.servers[1 + (round % (run.servers.length - 1))] ?? successor
     await run.begin(candidate, 'failover')
     if (!steering.pending.some(({ from }) => from === candidate)) await controls.awaitMessage([candidate], rest)
-    await run.runAlone(rest, round === 0 ? 0 : controls.drawDuration() * 4 ** round)
+    await run.runAlone(rest, round === 0 ? 0 : controls.drawDuration() * 6 ** round)
     if (await run.complete(candidate, probe, rest)) heir = candidate
   }
   const stale = random.pick(['read', 'write', 'neither'])
@@ -126,8 +126,9 @@ async function replacePrimary(run: ForcedRun): Promise<boolean> {
     return (await run.complete(node, 'write', nodes)) ? steering.steps.length - start : Number.POSITIVE_INFINITY
   }
   const counts: number[] = []
-  for (const node of run.servers) counts.push(await countSteps(node))
-  return counts.slice(1).some((count) => Number.isFinite(count) && count <= (counts[0] as number))
+  for (const node of run.servers.slice(1)) counts.push(await countSteps(node))
+  const fewest = Math.min(...counts)
+  return Number.isFinite(fewest) && fewest <= (await countSteps(primary))
 }
 
 async function crashAfterWrite(run: ForcedRun): Promise<boolean> {
@@ -182,7 +183,8 @@ const longMs = 64_000
 const maxTimers = 200
 /** The number of tries for a lease at even intervals. As many follow at intervals that double, so that they outlast any lease. */
 const steadyTries = 12
-const failoverRounds = 5
+/** Each round may add a write with an unknown outcome, of which a history allows few. */
+const failoverRounds = 4
 
 function hasSucceeded(call: CallRecord | undefined): boolean {
   return call?.outcome === 'ok' && !call.isRefused && call.result !== false
