@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { check, type Id, type Json, program, simulation } from '../../checker/index.ts'
 import { referenceExplore } from '../../checker/testing/reference.ts'
+import { getSearchVerdict } from '../testing/search-verdict.ts'
 import { programs, type ReplicationClient } from './clients.ts'
 import { candidates } from './failover.ts'
 import { instances } from './instances.ts'
@@ -229,7 +230,7 @@ describe('the table of guarantees', () => {
     const results = Object.values(rows).map(({ constants }) =>
       check(replication, { constants: { ...constants, ...variants[0]?.constants }, properties: [property] }),
     )
-    expect(results.map(({ verdict }) => verdict === 'holds')).toEqual(cells.map(({ holds }) => holds(column)))
+    expect(results.map((result) => getSearchVerdict(result) === 'holds')).toEqual(cells.map(({ holds }) => holds(column)))
   })
 })
 

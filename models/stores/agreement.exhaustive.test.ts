@@ -6,6 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { check, type Model, type Variant } from '../../checker/index.ts'
 import { memoize } from '../../core/collections.ts'
 import { dynamo, raftClients, replication, transactions } from '../index.ts'
+import { getSearchVerdict } from '../testing/search-verdict.ts'
 import type { Settings } from './settings.ts'
 import { stores } from './stores.ts'
 
@@ -13,7 +14,7 @@ type Constants = NonNullable<Variant['constants']>
 
 const holds = memoize(
   (model: Model, property: string, constants: Constants, bugs: readonly string[] = []): boolean => {
-    const { verdict } = check(model, { constants, bugs, properties: [property], checkPurity: false })
+    const verdict = getSearchVerdict(check(model, { constants, bugs, properties: [property], checkPurity: false }))
     expect(verdict).not.toBe('inconclusive')
     return verdict === 'holds'
   },

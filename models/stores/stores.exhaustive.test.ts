@@ -1,12 +1,13 @@
 import { expect, it } from 'vitest'
 import { check, type Model } from '../../checker/index.ts'
+import { getSearchVerdict } from '../testing/search-verdict.ts'
 import { stores } from './stores.ts'
 
 /** Counts the settings by CAP class during a partition: C if linearizable, A if every server still serves, and '' if neither. */
 function countCapClasses(model: Model): Record<string, number> {
   const counts: Record<string, number> = {}
   const holds = (constants: object, property: string): boolean =>
-    check(model, { constants: { ...constants, fault: 'cut' }, properties: [property] }).verdict === 'holds'
+    getSearchVerdict(check(model, { constants: { ...constants, fault: 'cut' }, properties: [property] })) === 'holds'
   for (const replication of ['async', 'both', 'sync'])
     for (const failover of ['none', 'alone', 'elected', 'fenced', 'peers'])
       for (const reads of ['leader', 'any', 'quorum'])
