@@ -445,7 +445,7 @@ it.each([
   ['computed records', 0, (s: Any) => s.jobs.map((_: unknown, index: number) => ({ index }))],
 ])("gives fair: 'each' over %s %i gaps", (_, count, over) => {
   const actions = (on: Any) => ({ run: on.action({ fair: 'each', over, then: (s: Any) => void Object.assign(s.jobs[0], { done: true }) }) })
-  const properties = (on: Any) => ({ ends: on.eventually((s: Any) => s.jobs[0].done) })
+  const properties = (on: Any) => ({ ends: on.eventually('the job ends', (s: Any) => s.jobs[0].done) })
   const { gaps } = check(script(() => ({ jobs: [{ done: false }] }), [() => {}], undefined, { actions, properties }))
   expect(gaps).toMatchObject(Array(count).fill({ name: 'changing-fairness:run' }))
 })
