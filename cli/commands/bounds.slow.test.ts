@@ -1,46 +1,68 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, expect, it } from 'vitest'
+import { afterAll, describe, expect, it } from 'vitest'
 import { runCli } from '../testing/io.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'counterpoint-bounds-'))
 afterAll(() => rmSync(cwd, { recursive: true }))
 const run = (command: string) => runCli(command.split(' '), { cwd })
 
-it('leads with a violation beyond the bounds and its command, and shows no plain tick for that property', async () => {
-  const { status, stdout } = await run('check dynamo')
-  expect(status).toBe(0)
-  expect(stdout).toMatch(
-    /\n\nwarning: linearizable is violated with reads=2\.\n {2}counterpoint check dynamo --set reads=2\n! holds: only within the bounds.*\n {2}scope: 1 write, 1 read, no faults\n {2}design: strict quorums/,
-  )
-  expect(stdout.replace(/\s+/g, ' ')).toMatch(/! linearizable each .*\(but violated with reads=2\)/)
-  expect((await run('check dynamo --verbose')).stdout).toMatch(
-    /! linearizable +holds here .*also holds in the configurations that expose \d+ known bugs/s,
-  )
-  expect(stdout).toContain('counterpoint check dynamo --preset thorough')
+writeFileSync(
+  join(cwd, 'seats.mjs'),
+  `import { defineModel } from 'counterpoint'
+  export default defineModel({
+    name: 'seats',
+    about: 'Customers book one of two seats',
+    constants: { customers: { default: 2, isBound: true }, shown: 9 },
+    state: () => ({ booked: 0 }),
+    actions: (on, c) => ({ book: on.action({ when: (s) => s.booked < c.customers, then(s) { s.booked++ } }) }),
+    properties: (on) => ({ enough: on.always('no seat is sold twice', (s) => s.booked <= 2) }),
+    boundary: (s, c) => s.booked <= c.shown,
+  })`,
+)
+
+describe('a violation beyond a default bound', () => {
+  it('is the result, with its constants, its command and a trace that replays', async () => {
+    const { status, stdout } = await run('check seats.mjs --out beyond.json --html beyond.html --graph own.json')
+    expect(status).toBe(1)
+    expect(stdout).toContain('✗ violated: enough, with customers=3\n  no violation with the default customers=2 (3 states)')
+    expect(stdout).toContain('reproduce: counterpoint check seats.mjs --set customers=3')
+    expect((await run('replay beyond.json')).status).toBe(1)
+    expect(readFileSync(join(cwd, 'beyond.html'), 'utf8')).toContain('no violation with the default customers=2')
+    expect(JSON.parse(readFileSync(join(cwd, 'own.json'), 'utf8')).states).toHaveLength(3)
+  })
+
+  it.each([
+    ['--set customers=2', 0],
+    ['--no-probe-bounds', 0],
+    ['--sweep shown=9..9 --workers 1', 0],
+    ['--sweep shown=9..9 --workers 1 --probe-bounds', 1],
+  ])('with %s exits with %i', async (flags, status) => {
+    expect((await run(`check seats.mjs ${flags}`)).status).toBe(status)
+  })
 })
 
-it('finds the violation at the cheapest of many bounds, and claims nothing about the unfinished ones', async () => {
-  const { stdout } = await run('check dynamo --set readRepair=async --set reads=1 --verbose')
-  expect(stdout).toContain('warning: linearizable is violated with reads=2.')
-  expect(stdout).not.toContain('writers=2')
-})
+describe('a violation outside the boundary', () => {
+  const check = 'check seats.mjs --set customers=3 --set shown=1'
 
-it('prints a command whose trace leaves the boundary and can be replayed', async () => {
-  const { status, stdout } = await run('check raft --bug vote-not-persisted --set servers=5 --set inFlight=4 --fail-on-warning')
-  expect(status).toBe(1)
-  const [, command] = /violated outside the boundary\.\n {2}counterpoint (.*)/.exec(stdout) ?? []
-  expect((await run(`${command} --out trace.json`)).status).toBe(1)
-  expect((await run('replay trace.json')).status).toBe(1)
-  expect((await run('show trace.json')).stdout).toContain('--no-boundary')
-})
+  it('is a gap, with a command whose trace can be replayed', async () => {
+    const { status, stdout } = await run(check)
+    expect(status).toBe(3)
+    const [, command] = /--accept\s+outside-boundary:enough\n {2}counterpoint (.*)/.exec(stdout) ?? []
+    expect((await run(`${command} --out trace.json`)).status).toBe(1)
+    expect((await run('replay trace.json')).status).toBe(1)
+    expect((await run('show trace.json')).stdout).toContain('--no-boundary')
+  })
 
-it.each([
-  ['--no-probe-bounds', 0],
-  ['--no-probe-bounds --walks 2 --json', 1],
-  ['--sweep drops=0..0 --workers 1', 0],
-  ['--sweep drops=0..0 --workers 1 --probe-bounds', 1],
-])('check dynamo --fail-on-warning %s exits with %i', async (flags, status) => {
-  expect((await run(`check dynamo --fail-on-warning ${flags}`)).status).toBe(status)
+  it('passes if it is accepted, and is still named', async () => {
+    const { status, stdout } = await run(`${check} --accept outside-boundary:enough --fail-on-warning`)
+    expect([status, stdout]).toEqual([0, expect.stringContaining('accepted gap: outside-boundary:enough')])
+  })
+
+  it('is accepted without a warning in a sweep in which only some checks have it', async () => {
+    const sweep = 'check seats.mjs --sweep customers=2..3 --set shown=1 --probe-bounds --workers 1'
+    expect((await run(sweep)).status).toBe(3)
+    expect((await run(`${sweep} --accept outside-boundary:enough --fail-on-warning`)).status).toBe(0)
+  })
 })

@@ -33,16 +33,19 @@ function writeDial(configuration: string, extra = ''): string {
 
 describe('a specification without properties', () => {
   it.each([
-    ['CHECK_DEADLOCK FALSE', '', 'nothing was checked', [/no properties, so nothing was checked\./]],
-    ['', '', 'there is no deadlock', [/no properties, so nothing was checked except for deadlock\./]],
-    ['CHECK_DEADLOCK FALSE', 'ASSUME 1 < 2', 'every ASSUME is true', []],
-    ['', 'ASSUME 1 < 2', 'every ASSUME is true, and there is no deadlock', []],
-    ['INVARIANT Small', '', 'every property holds', []],
-  ])('with "%s" and "%s" claims only that %s', async (configuration, extra, claim, expected) => {
+    ['', '', 'there is no deadlock'],
+    ['CHECK_DEADLOCK FALSE', 'ASSUME 1 < 2', 'every ASSUME is true'],
+    ['', 'ASSUME 1 < 2', 'every ASSUME is true, and there is no deadlock'],
+    ['INVARIANT Small', '', 'every property holds'],
+  ])('with "%s" and "%s" claims only that %s', async (configuration, extra, claim) => {
     const { status, text, warnings } = await runBoth('check', writeDial(configuration, extra))
-    expect(status).toBe(0)
+    expect([status, warnings]).toEqual([0, []])
     expect(text).toContain(`✓ holds: ${claim}; all 4 reachable states explored`)
-    expect(warnings).toEqual(expected.map((pattern) => expect.stringMatching(pattern)))
+  })
+
+  it('is inconclusive if nothing at all is checked', async () => {
+    const { status, text } = await runBoth('check', writeDial('CHECK_DEADLOCK FALSE'))
+    expect([status, text]).toEqual([3, expect.stringContaining('--accept no-properties')])
   })
 
   it('keeps the property assumptions in its result', () => {
@@ -50,12 +53,12 @@ describe('a specification without properties', () => {
     expect(properties['assumptions']?.verdict).toBe('holds')
   })
 
-  it('has the warning in its HTML report', async () => {
+  it('has the gap in its HTML report', async () => {
     const { stdout } = await runCli(['check', writeDial('CHECK_DEADLOCK FALSE'), '--html', '-'], { cwd })
     const [, data = '{}'] = /<script type="application\/json"[^>]*>(.*?)<\/script>/s.exec(stdout) ?? []
     expect((JSON.parse(data) as ReportDocument).header).toMatchObject({
       tone: 'unsure',
-      opening: { headline: 'holds: nothing was checked' },
+      opening: { headline: 'no violation in the 4 states explored' },
       warnings: [expect.stringContaining('nothing was checked')],
     })
   })
