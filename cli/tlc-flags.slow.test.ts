@@ -69,7 +69,8 @@ describe('the command that replaces flags of TLC', () => {
   it('checks everything but deadlock for -deadlock', async () => {
     const { stdout } = await runPrinted((await translate('-deadlock', 'Climb', '--json')).command)
     expect(JSON.parse(stdout).unchecked).toEqual(['noDeadlock'])
-    expect((await runPrinted((await translate('-deadlock', '-config', 'Bare', 'Climb')).command)).status).toBe(0)
+    // This configuration leaves nothing else to check.
+    expect((await runPrinted((await translate('-deadlock', '-config', 'Bare', 'Climb')).command)).status).toBe(3)
   })
 
   it('is quoted for the shell, and finds a configuration beside the module', async () => {

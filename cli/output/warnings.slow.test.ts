@@ -72,7 +72,7 @@ export default defineModel({
     ['--set crashes=1 --no-probe-bounds', 'also violated', false],
   ])('with %s, prints "%s": %s', async (flags, text, isPrinted) => {
     const { stdout } = await runCli(['check', './store.ts', '--bug', 'lossy', '--workers', '1', ...flags.split(' ')], { cwd: folder })
-    expect(stdout).toMatch(/holds|violated/)
+    expect(stdout).toMatch(/inconclusive|violated/)
     expect(stdout.includes(text)).toBe(isPrinted)
   })
 })
