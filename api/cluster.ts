@@ -26,8 +26,8 @@ import {
   type SharedClusterOptions,
   validateClusterOptions,
 } from '../cluster/options.ts'
-import { searchCluster } from '../cluster/search.ts'
-import { enforceFailOnWarning } from '../core/caveats.ts'
+import { searchCluster, warnOfUnusedEntries } from '../cluster/search.ts'
+import { describeOpenGaps, enforceFailOnWarning } from '../core/caveats.ts'
 import { withPrintedProgress } from '../core/progress.ts'
 import { requireReplaceable } from '../io/output-file.ts'
 import type { MaelstromNode } from '../maelstrom/maelstrom-host.ts'
@@ -44,6 +44,7 @@ export { ClusterError } from '../cluster/report.ts'
  * Runs a cluster thousands of times in virtual time, each with other calls and faults. Resolves with what was tested if no run violates a
  * property.
  * @throws ClusterError with a shrunk failing run and its `replay` string
+ * @throws Error if the check has a gap that `accept` does not list
  * @throws UserError if an option is invalid, a call never succeeds, or the nodes do nothing, use real I/O or are not deterministic
  * @example
  * await checkCluster({
@@ -64,8 +65,11 @@ export async function checkCluster(given: object): Promise<ClusterResult> {
   const locateStep = options.breakAt === undefined ? undefined : await createStepLocator(options.breakAt)
   const host = await createHost(options, listCallerFiles(checkCluster, 1))
   const searchOptions = options.quiet ? options : withPrintedProgress('checkCluster', options)
-  const result = await searchCluster(searchOptions, host, locateStep).finally(() => host.close?.())
-  if ('run' in result) throw await createClusterError(result, options.html)
+  const found = await searchCluster(searchOptions, host, locateStep).finally(() => host.close?.())
+  if ('run' in found) throw await createClusterError(found, options.html)
+  const result = warnOfUnusedEntries(found, options.accept)
+  const reason = describeOpenGaps(result)
+  if (reason !== null) throw new Error(`checkCluster: inconclusive: ${reason}\n  ${result.summary}`)
   enforceFailOnWarning('checkCluster', result, options)
   if (!options.quiet) console.log(result.summary)
   return result

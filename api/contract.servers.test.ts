@@ -69,14 +69,15 @@ const runRaces: RunCheck<SharedCheckResult> = (scenario, options) => {
     const seen = await read(row)
     row.count = (scenario === 'broken' ? seen : row.count) + 1
   }
-  const budget = scenario === 'doubtful' && { schedules: 1 }
-  return checkRaces({ setup: () => ({ count: 0 }), calls: { a: add, b: add }, check: ({ count }) => count === 2, ...budget, ...options })
+  const unused = scenario === 'doubtful' && { accept: ['unused'] }
+  return checkRaces({ setup: () => ({ count: 0 }), calls: { a: add, b: add }, check: ({ count }) => count === 2, ...unused, ...options })
 }
 
 const runCluster: RunCheck<SharedCheckResult> = (scenario, options) =>
   checkCluster({
     runs: 5,
-    nodes: scenario === 'doubtful' ? 2 : 1,
+    nodes: 1,
+    accept: scenario === 'doubtful' ? ['unused'] : [],
     faults: [],
     start: () => ({ count: 0 }),
     calls: { add: (node) => (node.count += scenario === 'broken' ? -1 : 1) },
@@ -85,9 +86,10 @@ const runCluster: RunCheck<SharedCheckResult> = (scenario, options) =>
   })
 
 function createSystem(scenario: Scenario) {
-  const lock = connectLock(scenario === 'broken' ? 'no fencing' : undefined)
-  return defineSystem(scenario === 'doubtful' ? { ...lock, renew: () => {} } : lock)
+  return defineSystem(connectLock(scenario === 'broken' ? 'no fencing' : undefined))
 }
+
+const systemOptions = { correct: {}, doubtful: { accept: ['unused'] }, broken: {}, long: {} }
 
 const redis = redisProgram()
 let sandbox: ServerSandbox | undefined
@@ -117,8 +119,8 @@ const checks: Readonly<Record<string, CheckForms>> = {
     violation: /diverged/,
   },
   'system.check': {
-    returning: (scenario, options) => createSystem(scenario).check({ schedules: 5, ...options }),
-    throwing: (scenario, options) => createSystem(scenario).assert({ schedules: 5, ...options }),
+    returning: (scenario, options) => createSystem(scenario).check({ schedules: 5, ...systemOptions[scenario], ...options }),
+    throwing: (scenario, options) => createSystem(scenario).assert({ schedules: 5, ...systemOptions[scenario], ...options }),
     violation: /late-write +reproduced/,
   },
   verify: {
@@ -171,8 +173,12 @@ for (const [name, { returning, throwing, violation }] of Object.entries(checks))
     it('says that the time limit ended it', async () => {
       useSteppingClock(50)
       const timeMs = Number.MIN_VALUE
-      expect((await returning('long', { timeMs })).summary).toMatch(/time limit|raise timeMs/)
-      await expect(throwing('long', { timeMs, failOnWarning: true })).rejects.toThrow(/time limit|raise timeMs/)
+      const result = await returning('long', { timeMs })
+      expect(result.summary).toMatch(/time limit|raise timeMs/)
+      const assertion = throwing('long', { timeMs, failOnWarning: true })
+      // The checks without a verdict only sample, so the user's limit is their scope.
+      if ('verdict' in result) await expect(assertion).rejects.toThrow(/time limit|raise timeMs/)
+      else expect(await assertion.then(() => printed.join())).toMatch(/time limit|raise timeMs/)
     })
 
     it('fails if its signal is already aborted', async () => {

@@ -31,6 +31,7 @@ export { RaceError } from '../races/report.ts'
  * Generates concurrent scenarios from an object's operations, and runs each under many schedules. Resolves if a sequential order that
  * respects real time explains the results of every run.
  * @throws RaceError with each finding that `accept` does not list
+ * @throws Error if the search has a gap that `accept` does not list
  * @example
  * await checkRaces({
  *   setup: () => new Cache({ load: fallible(async (key: string) => `row ${key}`) }),
@@ -41,6 +42,7 @@ export function checkRaces<App, const Entries>(options: RaceOperationsOptions<Ap
 /**
  * Runs the calls concurrently under many schedules of their queries, commands, requests and timers. Resolves if none shows a race.
  * @throws RaceError with the failing schedule and its `replay` string
+ * @throws Error if the search has a gap that `accept` does not list
  * @example
  * await checkRaces({
  *   signal: testContext.signal,

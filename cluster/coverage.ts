@@ -1,5 +1,8 @@
 /** The facts about a set of runs from which a pass is judged. A campaign merges those of its batches, and judges only the total. */
 
+import { mergeCaveats } from '../core/caveats.ts'
+import { pick } from '../core/collections.ts'
+import type { Gap } from '../core/gaps.ts'
 import type { LevelName } from '../properties/levels/names.ts'
 import { type CaveatSet, findVacuity, mergeCaveatSets } from '../properties/review/caveat.ts'
 import type { ClusterFaultKind } from './engine/plan.ts'
@@ -23,7 +26,7 @@ export interface Coverage {
   readonly acceptedCalls: string[]
   /** The last error of each call. It is text in a `BatchCoverage`. */
   readonly errors: Record<string, unknown>
-  /** Sentences for the summary about how the programs have exited. */
+  /** Sentences for the summary about the scope of the runs, and about how the programs have exited. */
   readonly notes: string[]
   /** The properties of the host's monitor that some run has exercised. */
   readonly exercised: string[]
@@ -35,12 +38,13 @@ export interface Coverage {
 
 /** Coverage as JSON data, with the facts that the sandbox and the host of a process keep. */
 export interface BatchCoverage extends Coverage {
-  /** The warnings that no other run can disprove. */
+  /** The gaps and warnings that no other run can disprove. */
+  readonly gaps: readonly Gap[]
   readonly warnings: readonly string[]
   /** See `NodeHost.listUnusedOptions`. */
   readonly unusedOptions: readonly string[]
-  /** The warning for each address that a node tried to reach, or `null` if it was bound in some run. */
-  readonly addresses: Readonly<Record<string, string | null>>
+  /** The gap of each address that a node tried to reach, or `null` if it was bound in some run. */
+  readonly addresses: Readonly<Record<string, Gap | null>>
 }
 
 export function createCoverage(faults: readonly ClusterFaultKind[]): Coverage {
@@ -58,7 +62,7 @@ export function createCoverage(faults: readonly ClusterFaultKind[]): Coverage {
 }
 
 export function mergeCoverage(one: BatchCoverage, other: BatchCoverage): BatchCoverage {
-  const bound = Object.entries(other.addresses).filter(([, warning]) => warning === null)
+  const bound = Object.entries(other.addresses).filter(([, gap]) => gap === null)
   // The remedy after the semicolon may differ between processes.
   const isUnusedInOther = (warning: string): boolean => other.unusedOptions.some((each) => each.split(';')[0] === warning.split(';')[0])
   return {
@@ -71,7 +75,7 @@ export function mergeCoverage(one: BatchCoverage, other: BatchCoverage): BatchCo
     hasStoredData: one.hasStoredData || other.hasStoredData,
     hasStartedTimer: one.hasStartedTimer || other.hasStartedTimer,
     runsCutShort: one.runsCutShort + other.runsCutShort,
-    warnings: [...new Set([...one.warnings, ...other.warnings])],
+    ...pick(mergeCaveats([one, other]), 'gaps', 'warnings'),
     unusedOptions: one.unusedOptions.filter(isUnusedInOther),
     addresses: { ...other.addresses, ...one.addresses, ...Object.fromEntries(bound) },
   }

@@ -1,4 +1,5 @@
 /** The interface between `checkCluster` and a kind of node: objects or programs in this process, drivers or Maelstrom programs. */
+import type { Gap } from '../core/gaps.ts'
 import type { Patches } from '../runtime/patches.ts'
 import type { ClusterSimulator, Incarnation, NodeRole } from './engine/simulator.ts'
 import type { ClusterFiles } from './files/cluster-files.ts'
@@ -60,7 +61,9 @@ export interface NodeHost {
   findCaller?(): number | undefined
   /** The default of the option `inspect`. */
   inspect?(node: unknown): unknown
-  /** Returns complete sentences about what the host could not simulate. */
+  /** Returns the gaps for what the host could not simulate. */
+  listGaps?(): Gap[]
+  /** Returns complete sentences about the nodes that cannot change the verdict. */
   listWarnings?(): string[]
   /** Returns warnings about the host's options that have had no effect so far. A later run may disprove them. */
   listUnusedOptions?(): string[]

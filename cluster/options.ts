@@ -93,7 +93,7 @@ export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'error
   readonly raft?: (node: Node) => RaftState | null | undefined
   /** The properties of `raft` that are not checked, so that they hide no others. */
   readonly skipProperties?: readonly string[]
-  /** The native databases through which nodes may change real files, such as `lmdb`. */
+  /** The names of the gaps that do not fail the check, and the native databases through which nodes may change real files, such as `lmdb`. */
   readonly accept?: readonly string[]
   /** The kinds of fault to inject. Defaults to all that the network allows, but `halfOpen` and `stop` only for programs. */
   readonly faults?: readonly (typeof selectableFaults)[number][]
@@ -176,7 +176,7 @@ export interface ClusterProgramOptions<Name extends string = string>
   readonly eventually?: Readonly<Record<string, ProgramProperty<NoInfer<Name>, boolean | string | Promise<boolean | string>>>>
 }
 
-/** The coverage of a passing check. */
+/** The coverage of a check that has found no violation. */
 export interface ClusterResult extends Readonly<RunSample>, SharedCheckResult {
   /**
    * The properties for which nothing that they read from the nodes or the history was seen to change, such as `oneLeader` if no node ever

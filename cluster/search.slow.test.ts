@@ -45,9 +45,9 @@ describe('the network', () => {
   })
 
   it('counts no network fault if there is no message to affect', async () => {
-    const { faults, warnings } = await observeRuns({ start: () => ({}), runs: 30 })
+    const { faults, summary } = await observeRuns({ start: () => ({}), runs: 30 })
     expect(faults).toMatchObject({ drop: 0, duplicate: 0, delay: 0, partition: 0, pause: 0 })
-    expect(warnings).toEqual(['The nodes exchanged no message, so no protocol was tested.'])
+    expect(summary).toContain('The nodes exchanged no message, so no protocol was tested.')
   })
 })
 
@@ -196,9 +196,15 @@ describe('a pass', () => {
 
   it('says if busy but healthy nodes reach maxEvents', async () => {
     const start = () => setInterval(() => {}, 1)
-    const { untested, warnings } = await checkBriefly({ start, nodes: 1, eventually: { done: () => true }, runs: 1, maxEvents: 100 })
+    const { untested, summary } = await checkBriefly({ start, nodes: 1, eventually: { done: () => true }, runs: 1, maxEvents: 100 })
     expect(untested).toEqual(['done'])
-    expect(warnings).toContain('1 run reached maxEvents and ended without a check of eventually.')
+    expect(summary).toContain('1 run reached maxEvents and ended without a check of eventually.')
+  })
+
+  it('has a gap if every run reaches the default maxEvents', async () => {
+    const start = () => Array.from({ length: 50 }, () => setInterval(() => {}, 1))
+    const check = checkBriefly({ start, nodes: 1, faults: [], eventually: { done: () => false }, runs: 1, settleMs: 3_600_000 })
+    await expect(check).rejects.toThrow(/gap untested-property:done.*every run reached maxEvents/s)
   })
 
   it('is refused after an abort', async () => {

@@ -18,7 +18,7 @@ export interface Gap {
 
 export interface GapKind {
   /** The checks that report it, as the manual groups them. */
-  readonly of: 'Models' | 'TLA+ specifications' | 'Implementations'
+  readonly of: 'Models' | 'TLA+ specifications' | 'Implementations' | 'Races' | 'Clusters'
   /** The placeholder for the subject in its name, if it has one. */
   readonly subject?: string
   /** When it arises, as a clause. */
@@ -192,6 +192,53 @@ const kinds = {
     when: 'nodes send a type of message only after the faults have ended',
     remedy: 'Lengthen the schedules, or shorten the timer that sends them.',
   },
+  'unchecked-renewal': {
+    of: 'Implementations',
+    when: 'the `renew` of a lock in `defineSystem` returns nothing',
+    remedy: 'Return true if it succeeds.',
+  },
+  'overlapping-calls': {
+    of: 'Races',
+    subject: 'CALL',
+    when: 'a call waits for a job or another call, so even the serial orders overlap, and the test has no `check`',
+    remedy: 'Give check.',
+  },
+  'late-unlock': {
+    of: 'Races',
+    when: 'a call deletes a lock that has expired and passed to another call, and no outcome shows the damage',
+    remedy: 'Store a token in the lock, and compare and delete it in one script.',
+  },
+  'stuck-after-expiry': {
+    of: 'Races',
+    when: 'a call does not finish if a key expires between calls, so the search lets no such key expire early',
+    remedy: 'Let the call handle the missing key.',
+  },
+  'no-overlap': {
+    of: 'Races',
+    when: 'no two calls of `operations` overlap, and there is no reference',
+    remedy: 'Make each operation return its promise, or give a reference.',
+  },
+  'undecided-scenarios': {
+    of: 'Races',
+    when: 'a run of `operations` has too many sequential orders to be judged',
+    remedy: 'Test fewer operations together.',
+  },
+  'unrepeatable-failure': {
+    of: 'Races',
+    when: 'a run of `operations` fails, but not when it is repeated',
+    remedy: 'Create or reset all state in setup.',
+  },
+  'unbound-address': {
+    of: 'Clusters',
+    subject: 'ADDRESS',
+    when: 'a node tries to reach an address that leads to no node in any run, such as that of a database',
+    remedy: 'Add a node that stands in for it, or test code that uses a real server with the faults of checkRaces.',
+  },
+  'unsynced-commits': {
+    of: 'Clusters',
+    when: '`loseUnsyncedWrites` is set, and a program commits to SQLite without a sync, which the simulation never undoes',
+    remedy: 'Set PRAGMA synchronous = FULL.',
+  },
 } as const
 
 export type GapKindName = keyof typeof kinds
@@ -206,6 +253,11 @@ interface GapDetails extends Pick<Gap, 'cause' | 'options'> {
 
 export function createGap(kind: GapKindName, { subject, cause, remedy = gapKinds[kind].remedy, options }: GapDetails): Gap {
   return { name: formatGapName(kind, subject), cause, remedy, isAccepted: false, ...(options && { options }) }
+}
+
+/** Returns the cause and the remedy, for a report that has no list of gaps. */
+export function describeGap({ cause, remedy }: Gap): string {
+  return `${cause} ${remedy}`
 }
 
 export function formatGapName(kind: GapKindName, subject: string | undefined): string {

@@ -250,14 +250,18 @@ describe('a pass that shows little', () => {
       expect(await listWarnings({ ...mark, observe })).toEqual([])
   })
 
-  it('warns if a call waits for another, unless check decides', { tags: 'slow' }, async () => {
+  it('has a gap if a call waits for another, unless check decides', { tags: 'slow' }, async () => {
     const poll = async ({ get }: Counter) => {
       while ((await get()) === 0) await sleep(10)
     }
     const options = { setup: createCounter, calls: { poll, add: ({ atomic }: Counter) => atomic() }, schedules: 3 }
     const observed = { ...options, observe: ({ store }: Counter) => store }
-    const cutShort = expect.stringContaining('The search stopped after 3 schedules')
-    expect(await listWarnings(observed)).toEqual([cutShort, expect.stringContaining('poll seems to wait for another call')])
+    const cutShort = expect.stringContaining('not tested: The search stopped after 3 schedules')
+    await expect(checkRaces(observed)).rejects.toThrow(
+      /inconclusive.*poll seems to wait for another call.*accept: \["overlapping-calls:poll"\]/s,
+    )
+    const accepted = { ...observed, accept: ['overlapping-calls:poll'], failOnWarning: true }
+    expect(await listWarnings(accepted)).toEqual([expect.stringContaining('accepted gap: overlapping-calls:poll'), cutShort])
     expect(await listWarnings({ ...options, check: ({ store }) => store.count === 1 })).toEqual([cutShort])
   })
 })

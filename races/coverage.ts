@@ -1,8 +1,18 @@
 /** Collects what the runs of a search have covered, and turns that into the result of a pass. */
 
 import { inspect, types } from 'node:util'
-import { enforceFailOnWarning, printCaveats, summarize } from '../core/caveats.ts'
+import {
+  acceptGaps,
+  describeOpenGaps,
+  enforceFailOnWarning,
+  formatCaveats,
+  type MergedCaveats,
+  printCaveats,
+  type SharedCheckResult,
+  summarize,
+} from '../core/caveats.ts'
 import { badOption } from '../core/errors.ts'
+import { describeGap } from '../core/gaps.ts'
 import { redact } from '../core/redact.ts'
 import { joinWithAnd, plural } from '../core/text/quantities.ts'
 import { clip } from '../core/text/text.ts'
@@ -34,8 +44,9 @@ export class RunCaveats {
   readonly notes: Set<string> = new Set()
   /** Sentences about the schedules that a search leaves out by design. */
   readonly untested: Set<string> = new Set()
-  /** Sentences about the unchecked assumptions of the search, which a pass prints as warnings. */
+  /** Sentences about the limits of the search's scope that the user may not expect. A pass lists them in `untested`, and prints them. */
   readonly assumptions: Set<string> = new Set()
+  readonly warnings: Set<string> = new Set()
   readonly uncontrolled: Set<string> = new Set()
   /** Whether only the schedule of the option `replay` runs. */
   protected isReplay: boolean
@@ -51,12 +62,12 @@ export class RunCaveats {
   /** Records that the whole search runs in place of a replay. */
   abandonReplay(): void {
     this.isReplay = false
-    this.assumptions.add(unfitReplay)
+    this.warnings.add(unfitReplay)
   }
 
   /** Returns the note for the report of a race, if the replay was abandoned. */
   listReplayNotes(): string[] {
-    return this.assumptions.has(unfitReplay) ? [unfitReplay] : []
+    return this.warnings.has(unfitReplay) ? [unfitReplay] : []
   }
 
   add(run: ManagedRun): void {
@@ -74,6 +85,7 @@ export class RunCaveats {
     if (run.callClock.hasDatabase && run.callClock.mockOffsetMs !== undefined)
       this.untested.add("The test has mocked Date, so the application's dates were not in order with those of the database's own clock.")
     for (const assumption of run.assumptions) this.assumptions.add(assumption)
+    for (const warning of run.warnings) this.warnings.add(warning)
     for (const io of run.uncontrolled) this.uncontrolled.add(io)
     // The user's own functions do not depend on snapshots.
     if (check === undefined && observe === undefined) for (const data of run.unseen) this.#unseen.add(data)
@@ -83,7 +95,7 @@ export class RunCaveats {
    * Returns the warnings about I/O that was not controlled, and writes that were not compared.
    * @param alsoUnseen further such writes, as noun phrases
    */
-  listGaps(alsoUnseen: readonly string[] = []): string[] {
+  listBlindSpots(alsoUnseen: readonly string[] = []): string[] {
     const unseen = [...this.#unseen, ...alsoUnseen]
     const remedy = this.#options.observe === undefined ? 'give check or observe' : 'give check'
     return [
@@ -95,6 +107,28 @@ export class RunCaveats {
   listUntested(): string[] {
     return [...this.untested, ...this.#connections.listUntested()]
   }
+}
+
+/**
+ * Builds the shared members of the result of a search that has found no race, and prints its accepted gaps and its warnings, since few
+ * tests read the result.
+ * @param printed the entries of `untested` that are printed too
+ * @throws Error if a gap is not accepted, or `failOnWarning` is not met
+ */
+export function concludeSearch(
+  verdict: string,
+  caveats: MergedCaveats,
+  printed: readonly string[],
+  options: { readonly accept?: readonly (string | RegExp)[] | undefined } & Pick<AnyRaceOptions, 'failOnWarning'>,
+): SharedCheckResult {
+  // A pattern for findings could match a gap by accident.
+  const names = options.accept?.filter((entry) => typeof entry === 'string')
+  const shared = summarize([verdict], acceptGaps(caveats, names, false))
+  const reason = describeOpenGaps(shared)
+  if (reason !== null) throw new Error([`checkRaces: inconclusive: ${reason}`, ...formatCaveats(shared)].join('\n  '))
+  enforceFailOnWarning('checkRaces', shared, options)
+  printCaveats('checkRaces', { ...shared, untested: printed })
+  return shared
 }
 
 /** The coverage of a search of `calls`. */
@@ -142,10 +176,10 @@ export class SearchCoverage extends RunCaveats {
   }
 
   /**
-   * Returns the result, and prints a warning for each blind spot of the search, since few tests read the result.
+   * Returns the result, and prints its caveats.
    * @param searched how far the search got, as if it had no blind spots
    * @throws UserError if nothing was explored
-   * @throws Error if `requireExhaustive` or `failOnWarning` is not met
+   * @throws Error if a gap is not accepted, or `requireExhaustive` or `failOnWarning` is not met
    */
   async conclude(
     searched: Pick<RaceSearchResult, 'schedules' | 'exhausted' | 'serverOrders'>,
@@ -154,10 +188,8 @@ export class SearchCoverage extends RunCaveats {
     const { faults = {}, accept = [], check, observe, requireExhaustive } = this.#options
     const uncontrolled = [...this.uncontrolled].map((io) => redact(io))
     const unused = this.isReplay ? [] : faultKinds.filter((kind) => faults[kind] && !this.#offeredFaults.has(kind))
-    const gaps = [
-      ...this.listGaps(oracle.unseen),
-      ...unused.map((kind) => `The fault ${kind} was never injected, because ${missingOpportunities[kind]}.`),
-    ]
+    const blindSpots = this.listBlindSpots(oracle.unseen)
+    const uninjected = unused.map((kind) => `The fault ${kind} was never injected, because ${missingOpportunities[kind]}.`)
     // A server of this process that answers without any operation is either a mock, or an application that uses an unknown client.
     const hasOnlyHandlers = !this.#reached.has('server') && !this.#reached.has('other') && !this.#hasSeveralRequests
     // The fix for a race between plain awaits, such as a shared promise, leaves calls that do real work in one step.
@@ -169,32 +201,33 @@ export class SearchCoverage extends RunCaveats {
         [
           'checkRaces: nothing was explored, because the calls and their handlers reached no scheduling point, such as a query, a successful request or a timer; check the routes, and wrap unknown clients in controlled().',
           ...(this.#refusedRequest === undefined ? this.#describeRefusals(oracle) : [this.#refusedRequest]),
-          ...gaps,
+          ...blindSpots,
+          ...uninjected,
         ].join(' '),
       )
-    const isShallow = hasOnlyHandlers && check === undefined && observe === undefined
-    const unusedEntries = this.isReplay ? [] : accept.filter((entry) => !this.#guard.usedEntries.has(entry))
+    const isShallow = areCallsAtomic || (hasOnlyHandlers && check === undefined && observe === undefined)
+    const { gaps, ...found } = oracle.listCaveats()
+    const isUsed = (entry: string): boolean => this.#guard.usedEntries.has(entry) || gaps.some(({ name }) => name === entry)
+    const unusedEntries = this.isReplay ? [] : accept.filter((entry) => !isUsed(entry))
     const warnings = [
-      ...gaps,
-      ...(areCallsAtomic || isShallow ? [describeShallowSearch(areCallsAtomic)] : await this.#inspectSerialOrders(oracle)),
-      ...this.assumptions,
-      ...oracle.warnings,
+      ...blindSpots,
+      ...(isShallow ? [] : await this.#inspectSerialOrders(oracle)),
+      ...this.warnings,
+      ...found.warnings,
       ...(unusedEntries.length === 0 ? [] : [`These entries of accept match nothing; remove them: ${joinWithAnd(unusedEntries)}.`]),
     ]
-    const notes = [...new Set([...this.notes, ...this.untested, ...warnings, ...oracle.listNotes(false)])].map((note) => redact(note))
-    const isComplete = gaps.length === 0 && !this.#hasSkippedTimer
+    const printed = [...uninjected, ...(isShallow ? [describeShallowSearch(areCallsAtomic)] : []), ...this.assumptions, ...found.untested]
+    const sentences = [...this.notes, ...this.untested, ...gaps.map(describeGap), ...printed, ...warnings, ...oracle.listNotes(false)]
+    const notes = [...new Set(sentences)].map((note) => redact(note))
+    const isComplete = blindSpots.length === 0 && uninjected.length === 0 && !this.#hasSkippedTimer
     const exhausted = searched.exhausted && isComplete
     if (requireExhaustive && !exhausted)
       throw new Error(['checkRaces: no race was found, but the search was not exhaustive.', ...notes].join(' '))
     const verdict = `No race in ${plural(searched.schedules, 'schedule')}${exhausted ? ', and the search is exhaustive' : ', but one may remain'}.`
     const skipped = this.#hasSkippedTimer ? ['No schedule fired a timeout that a call left pending.'] : []
-    const shared = summarize([verdict], {
-      warnings,
-      untested: [...this.listUntested(), ...oracle.untested, ...skipped],
-    })
-    enforceFailOnWarning('checkRaces', shared, this.#options)
+    const untested = [...this.listUntested(), ...oracle.untested, ...printed, ...skipped]
     // A varying field may be state that `setup` does not reset, so it must show in a test that passes.
-    printCaveats('checkRaces', { warnings: shared.warnings, untested: oracle.untested })
+    const shared = concludeSearch(verdict, { gaps, warnings, untested }, [...oracle.untested, ...printed], this.#options)
     const serverOrders = searched.serverOrders && { ...searched.serverOrders, exhausted: searched.serverOrders.exhausted && isComplete }
     return { schedules: searched.schedules, exhausted, ...(serverOrders && { serverOrders }), uncontrolled, notes, ...shared }
   }

@@ -34,8 +34,8 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> extends SharedCh
   /** Matches the outgoing requests that may be repeated or left out, by their method and path, such as `POST /search`. */
   readonly harmless?: RegExp
   /**
-   * The public hosts to which requests with unsafe methods, such as `POST`, may go. A search repeats each request hundreds of times, so it
-   * refuses any other such request, and fails.
+   * The names of the gaps that do not fail the test, and the public hosts to which requests with unsafe methods, such as `POST`, may go. A
+   * search repeats each request hundreds of times, so it refuses any other such request, and fails.
    */
   readonly accept?: readonly string[]
   /** How the results of the calls are judged. */

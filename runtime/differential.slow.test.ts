@@ -46,9 +46,10 @@ async function runInRaces(title: string) {
 async function runInCluster(title: string) {
   const results: string[] = []
   const start = async () => results.push(await runSnippet(title))
-  const { warnings } = await observeRuns({ nodes: 1, faults: [], start, durationMs: 60_000 })
+  const check = observeRuns({ nodes: 1, faults: [], start, durationMs: 60_000 })
   // One snippet connects to a missing path on purpose.
-  expect(warnings.filter((warning) => !(title.startsWith('Unix') && warning.startsWith('No node has bound')))).toEqual([])
+  if (title.startsWith('Unix')) await expect(check).rejects.toThrow('unbound-address')
+  else expect(await check).toMatchObject({ warnings: [], summary: expect.not.stringContaining('real I/O') })
   return results
 }
 

@@ -1,13 +1,14 @@
 import { describe, expect, it } from 'vitest'
 import { type BatchCoverage, createCoverage } from '../../cluster/coverage.ts'
 import type { ClusterPlan } from '../../cluster/engine/plan.ts'
+import { createGap } from '../../core/gaps.ts'
 import { usableCores } from '../jobs/cores.ts'
 import { Campaign, type CampaignPlan, type CampaignRunner } from './campaign.ts'
 import type { CampaignJob, CampaignOutcome } from './job.ts'
 import { defaultProcessCount } from './runners.ts'
 
 function pass({ first, end }: CampaignJob, facts: Partial<BatchCoverage> = {}): CampaignOutcome {
-  const coverage = { ...createCoverage([]), warnings: [], unusedOptions: [], addresses: {}, ...facts }
+  const coverage = { ...createCoverage([]), gaps: [], warnings: [], unusedOptions: [], addresses: {}, ...facts }
   coverage.sample.runs = end - first
   return { coverage, elapsedMs: 100 * (end - first) }
 }
@@ -39,7 +40,7 @@ async function run(answer: (job: CampaignJob) => CampaignOutcome, changes: Parti
     },
   }
   const announced: number[] = []
-  const settings = { seeds: [1], runs: 200, timeMs: Number.POSITIVE_INFINITY, failFast: false, needsHtml: false, warnings: [] }
+  const settings = { seeds: [1], runs: 200, timeMs: Number.POSITIVE_INFINITY, failFast: false, needsHtml: false, notes: [], accept: [] }
   const { signal } = new AbortController()
   const campaign = new Campaign(
     { ...settings, signal, onProgress: () => {}, onViolation: ({ runs }) => announced.push(runs), ...changes },
@@ -97,15 +98,17 @@ describe('a campaign', () => {
     expect((await run(answer, { seeds: [1, 2], failFast: true })).reported).toEqual([1])
   })
 
-  it('keeps the warnings of any batch, but not those that another batch disproves', async () => {
-    const usual = { unusedOptions: ['rare', 'never; fix'], addresses: { late: 'unbound', absent: 'unbound' } }
-    const rare = { warnings: ['real I/O'], unusedOptions: ['never; other fix'], addresses: { late: null } }
+  it('keeps the gaps and warnings of any batch, but not those that another batch disproves', async () => {
+    const unbound = createGap('unbound-address', { cause: '' })
+    const usual = { unusedOptions: ['rare', 'never; fix'], addresses: { late: unbound, absent: unbound } }
+    const caveats = { gaps: [createGap('unsynced-commits', { cause: '' })], warnings: ['no repeat'] }
+    const rare = { ...caveats, unusedOptions: ['never; other fix'], addresses: { late: null } }
     const { total } = await run((job) => pass(job, job.first === 50 ? rare : usual))
-    expect(total).toMatchObject({ warnings: ['real I/O'], unusedOptions: ['never; fix'], addresses: { late: null, absent: 'unbound' } })
+    expect(total).toMatchObject({ ...caveats, unusedOptions: ['never; fix'], addresses: { late: null, absent: unbound } })
   })
 
-  it('warns of the time limit only if it cuts a number of runs short', async () => {
-    expect((await run(pass, { timeMs: 5 })).total?.warnings).toEqual([expect.stringContaining('The time limit ended the check')])
-    expect((await run(pass, { timeMs: 5, runs: Number.POSITIVE_INFINITY })).total?.warnings).toEqual([])
+  it('mentions the time limit only if it cuts a number of runs short', async () => {
+    expect((await run(pass, { timeMs: 5 })).total?.notes).toEqual([expect.stringContaining('The time limit ended the check')])
+    expect((await run(pass, { timeMs: 5, runs: Number.POSITIVE_INFINITY })).total?.notes).toEqual([])
   })
 })

@@ -27,8 +27,9 @@ export interface CampaignPlan {
   readonly timeMs: number
   readonly failFast: boolean
   readonly needsHtml: boolean
-  /** The warnings to add to a pass. */
-  readonly warnings: readonly string[]
+  /** The sentences to add to the summary of a pass. */
+  readonly notes: readonly string[]
+  readonly accept: readonly string[]
   readonly signal: AbortSignal
   onProgress(runs: number): void
   /** Receives each violation that is the earliest of its seed so far, and again once it is shrunk. */
@@ -113,13 +114,13 @@ export class Campaign {
   *#listConclusion(): Generator<CampaignJob> {
     const { coverage } = this
     if (this.violations.size > 0 || coverage === undefined) return
-    const { runs } = this.#plan
-    const warnings = [...coverage.warnings, ...this.#plan.warnings]
+    const { runs, accept } = this.#plan
+    const notes = [...coverage.notes, ...this.#plan.notes]
     const unstarted = this.#searches.filter(({ next }) => next === 0).length
-    if (unstarted > 0) warnings.push(`The time limit left ${plural(unstarted, 'seed')} without a run.`)
+    if (unstarted > 0) notes.push(`The time limit left ${plural(unstarted, 'seed')} without a run.`)
     if (Number.isFinite(runs) && this.#searches.some(({ next }) => next < runs))
-      warnings.push(`The time limit ended the check after ${plural(coverage.sample.runs, 'run')}.`)
-    yield { ...this.#takeBatch(this.#searches[0] as SeedSearch, 0), total: { ...coverage, warnings } }
+      notes.push(`The time limit ended the check after ${plural(coverage.sample.runs, 'run')}.`)
+    yield { ...this.#takeBatch(this.#searches[0] as SeedSearch, 0), total: { ...coverage, notes }, accept }
   }
 
   #hasRunsLeft({ ending, next }: SeedSearch): boolean {

@@ -82,12 +82,22 @@ describe('check with a campaign', () => {
   })
 
   it("takes its defaults from the file, but --time replaces the file's runs", async () => {
-    const { check } = setUpObjects('runs: 7, nodes: 2, failOnWarning: true')
+    const { check } = setUpObjects('runs: 7, accept: ["unused"], failOnWarning: true')
     expect(await check('--workers 1')).toMatchObject({
       status: 1,
-      document: { runs: 7, warnings: [expect.stringContaining('no message')] },
+      document: { runs: 7, warnings: [expect.stringContaining('unused has no effect')] },
     })
     expect((await check('--time 0.01s')).document.runs).toBeGreaterThan(30)
+  })
+
+  it('is inconclusive if it has a gap that --accept does not name', async () => {
+    const { check } = setUpObjects(`runs: 3, calls: { ask: () => fetch('http://cache:6379').then(String, () => 0) }`)
+    const name = 'unbound-address:cache:6379'
+    expect(await check('--workers 1')).toMatchObject({ status: 3, document: { verdict: 'inconclusive', gaps: [{ name }] } })
+    expect(await check(`--workers 1 --accept ${name}`)).toMatchObject({
+      status: 0,
+      document: { gaps: [{ isAccepted: true }], warnings: [] },
+    })
   })
 
   it('is inconclusive if a batch kills every process', async () => {

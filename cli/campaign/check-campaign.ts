@@ -3,6 +3,8 @@ import { mkdirSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { createSample } from '../../cluster/engine/sample.ts'
 import { type ClusterResult, validateClusterOptions } from '../../cluster/options.ts'
+import { describeOpenGaps } from '../../core/caveats.ts'
+import type { AcceptOptions } from '../../core/check-options.ts'
 import { badOption, isUserError, type UserError } from '../../core/errors.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { visible } from '../../core/text/text.ts'
@@ -20,7 +22,7 @@ import { Campaign, type CampaignPlan } from './campaign.ts'
 import { type CampaignViolation, describeRun } from './job.ts'
 import { createLocalCampaignRunner, createQueueCampaignRunner, defaultProcessCount } from './runners.ts'
 
-interface CampaignFlags extends ResultFlags {
+interface CampaignFlags extends ResultFlags, AcceptOptions {
   readonly runs?: number
   readonly time?: string
   readonly seed?: number
@@ -82,15 +84,16 @@ export async function checkCampaign(file: string, loaded: LoadedCampaign, flags:
   }
 
   const violations = settings.seeds.flatMap((seed) => campaign.violations.get(seed) ?? [])
-  const verdict = violations.length > 0 ? 'violated' : campaign.pass === undefined ? 'inconclusive' : 'holds'
+  const openGaps = describeOpenGaps(campaign.pass ?? {})
+  const verdict = violations.length > 0 ? 'violated' : campaign.pass === undefined || openGaps !== null ? 'inconclusive' : 'holds'
   const result = campaign.pass ?? summarizeFindings(campaign, signal.aborted ? 'it was interrupted' : (error?.message ?? campaign.failure))
   const document = {
     verdict,
     violations: violations.map(({ html: _, failingPlan, ...violation }) => ({ ...violation, isShrunk: failingPlan === undefined })),
     ...result,
   }
-  const formatText = (): string =>
-    verdict === 'holds' && options.quiet ? '' : `${[...violations.map(formatViolation), result.summary].join('\n\n')}\n`
+  const paragraphs = [...violations.map(formatViolation), result.summary, ...(openGaps === null ? [] : [`inconclusive: ${openGaps}`])]
+  const formatText = (): string => (verdict === 'holds' && options.quiet ? '' : `${paragraphs.join('\n\n')}\n`)
   const save = (): void => {
     if (html !== undefined && violations[0]?.html !== undefined) saveText(violations[0].html, html, io, '--html')
   }
@@ -107,8 +110,8 @@ export async function checkCampaign(file: string, loaded: LoadedCampaign, flags:
 function resolveSettings(
   file: string,
   { options }: LoadedCampaign,
-  { runs, time, seed = options.seed ?? 1, seeds, failFast = false, queue }: CampaignFlags,
-): Pick<CampaignPlan, 'seeds' | 'runs' | 'timeMs' | 'failFast' | 'warnings'> {
+  { runs, time, seed = options.seed ?? 1, seeds, failFast = false, queue, accept = [] }: CampaignFlags,
+): Pick<CampaignPlan, 'seeds' | 'runs' | 'timeMs' | 'failFast' | 'notes' | 'accept'> {
   validateClusterOptions(options)
   for (const name of ['replay', 'signal', 'onProgress'] as const)
     if (options[name] !== undefined) throw badOption(`${file}: ${name} does not apply to a campaign; pass it to checkCluster in the test`)
@@ -119,9 +122,8 @@ function resolveSettings(
     runs: limits.runs ?? (limits.timeMs === undefined ? defaultRuns : Number.POSITIVE_INFINITY),
     timeMs: limits.timeMs ?? Number.POSITIVE_INFINITY,
     failFast,
-    warnings: hasUnknownCode
-      ? ["The nodes are other processes, so the workers' copies of their code were not compared with this one."]
-      : [],
+    accept: [...(options.accept ?? []), ...accept],
+    notes: hasUnknownCode ? ["The nodes are other processes, so the workers' copies of their code were not compared with this one."] : [],
   }
 }
 

@@ -25,6 +25,8 @@ export interface CampaignJob {
   readonly needsHtml: boolean
   /** The coverage of the whole campaign. If it is present, the runs have been made, and the job judges the pass. */
   readonly total?: BatchCoverage
+  /** The entries of `accept` from the file and the flags, for the job that judges the pass. */
+  readonly accept?: readonly string[]
   /** The plan with which the run `first` has failed. If it is present, the job shrinks it. */
   readonly failingPlan?: ClusterPlan
 }

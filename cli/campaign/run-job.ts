@@ -5,7 +5,7 @@ import { drawDiagram, drawHtmlReport } from '../../api/clusters/drawing.ts'
 import { createHost } from '../../api/clusters/host.ts'
 import { fileReadListeners } from '../../cluster/file-reads.ts'
 import { ClusterError } from '../../cluster/report.ts'
-import { ClusterSearch, type FailedRun, UnsafeShortcut, withClusterTest } from '../../cluster/search.ts'
+import { ClusterSearch, type FailedRun, UnsafeShortcut, warnOfUnusedEntries, withClusterTest } from '../../cluster/search.ts'
 import type { ClusterTest } from '../../cluster/user-workload.ts'
 import { clock } from '../../core/clock.ts'
 import { isUserError, thrownText } from '../../core/errors.ts'
@@ -76,12 +76,12 @@ async function loadCampaign({ campaign, edition }: CampaignTask, cwd: string, he
 }
 
 async function runJob(test: ClusterTest, job: CampaignJob, heartbeat: Heartbeat): Promise<BatchReport> {
-  const { seed, first, end, total, failingPlan } = job
+  const { seed, first, end, total, failingPlan, accept = [] } = job
   let attempts = 0
   const onRun = (index: number): void =>
     heartbeat.begin(describeRun({ seed, runs: index + 1 }) + (failingPlan === undefined ? '' : `, shrinking attempt ${++attempts}`))
-  const search = new ClusterSearch({ ...test, options: { ...test.options, seed }, onEvent: heartbeat.beat }, { ...job, onRun })
-  if (total !== undefined) return { pass: await search.concludeCampaign(total, end) }
+  const search = new ClusterSearch({ ...test, options: { ...test.options, seed, accept }, onEvent: heartbeat.beat }, { ...job, onRun })
+  if (total !== undefined) return { pass: warnOfUnusedEntries(await search.concludeCampaign(total, end), accept) }
   if (failingPlan !== undefined) return { ending: { violation: await describeViolation(await search.shrinkRun(first, failingPlan), job) } }
   const startedMs = clock.wall()
   const { failed, ...measured } = await search.runBatch(first, end)

@@ -1,6 +1,5 @@
 /** `counterpoint replay --on FILE` without a trace: replays the known anomalies of a model on a user's system. */
 
-import { acceptGaps } from '../../core/caveats.ts'
 import type { AcceptOptions } from '../../core/check-options.ts'
 import { pick } from '../../core/collections.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
@@ -24,12 +23,11 @@ export async function replayCatalogue(system: DefinedSystem, flags: CatalogueFla
   const { level, schedules } = flags
   const { signal, end } = handleInterrupts(io, silentProgress(), 'after this step')
   try {
-    const { text: _, ...found } = await system.check({
+    const { text: _, ...result } = await system.check({
       signal,
       ...(level !== undefined && { guarantee: level.split(',') }),
-      ...pick(flags, ['only', 'skip', 'schedules', 'replay']),
+      ...pick(flags, ['only', 'skip', 'schedules', 'replay', 'accept']),
     })
-    const result = { ...found, ...acceptGaps(found, flags.accept, found.verdict === 'holds') }
     const anomalies = result.anomalies.map((anomaly) => ({ ...anomaly, run: anomaly.run && toJsonDocument(anomaly.run) }))
     const formatText = ({ width, colour }: TextOutputOptions): string => {
       const lines = [showSystem(result, { width, colours: colour })]

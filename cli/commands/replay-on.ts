@@ -179,7 +179,7 @@ async function replayOnSystem(
   const caveats: Caveats[] = []
   let replayString: string | undefined
   do {
-    const { anomalies, untested, warnings } = await system.check({
+    const { anomalies, gaps, untested, warnings } = await system.check({
       trace: replayed,
       signal,
       ...pick(flags, ['only', 'skip', 'schedules']),
@@ -189,7 +189,7 @@ async function replayOnSystem(
     })
     runs.push(anomalies[0]?.run as RealRun)
     replayString = anomalies[0]?.replay
-    caveats.push({ untested, warnings })
+    caveats.push({ gaps, untested, warnings })
   } while (runs.length < (flags.runs ?? 1) && runs.at(-1)?.verdict !== 'inconclusive' && replayString === undefined)
   return { runs, scenario: { steps: [] }, kept: null, ...mergeCaveats(caveats), replayString }
 }

@@ -4,6 +4,7 @@ import { realpathSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { badOption } from '../../core/errors.ts'
+import type { Gap } from '../../core/gaps.ts'
 import { suggest } from '../../core/names.ts'
 import { createHostRefusal, probeHost } from '../../runtime/host.ts'
 import type { Patches } from '../../runtime/patches.ts'
@@ -38,7 +39,7 @@ export class ProgramHost implements NodeHost {
   readonly files: SimulatedFiles
   readonly #nodes: readonly ProgramNode[]
   readonly #compiler: ModuleCompiler = new ModuleCompiler()
-  readonly #warnings: Set<string> = new Set()
+  readonly #gaps: Set<Gap> = new Set()
   #computations!: Computations
   #processes!: ProcessStates
 
@@ -78,7 +79,7 @@ export class ProgramHost implements NodeHost {
     this.#compiler.mapStacks(patches)
     this.#processes = new ProcessStates(patches)
     confineSubscriptions(patches)
-    simulateSqlite(patches, this.files, this.#warnings)
+    simulateSqlite(patches, this.files, this.#gaps)
     this.files.install(patches)
     bindBuiltinFunctions(patches)
     this.#computations = new Computations(patches)
@@ -120,8 +121,8 @@ export class ProgramHost implements NodeHost {
     return [...new Set(warnings)]
   }
 
-  listWarnings(): string[] {
-    return [...this.#warnings]
+  listGaps(): Gap[] {
+    return [...this.#gaps]
   }
 
   #createRegistry(nodeId: number, entry: string, isolated: readonly string[] | 'all'): ModuleRegistry {

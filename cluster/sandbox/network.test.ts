@@ -7,6 +7,7 @@ import net from 'node:net'
 import tls from 'node:tls'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { type ClusterError, checkCluster } from '../../api/cluster.ts'
+import { describeGap } from '../../core/gaps.ts'
 import { measureLiveMemory } from '../../core/testing/memory.ts'
 import { findFailure, observeRuns } from '../testing/check.ts'
 import { createProject } from '../testing/project.ts'
@@ -27,12 +28,12 @@ function createServices() {
   }
 }
 
-/** Returns the distinct results of the calls of `ask` on a program, and the warnings of the check. */
-async function collectAnswers(nodes: string, ask: () => Promise<unknown>) {
+/** Returns the distinct results of the calls of `ask` on a program, and the gaps of the check. */
+async function collectAnswers(nodes: string, ask: () => Promise<unknown>, accept: string[] = []) {
   const answers = new Set<unknown>()
   const run = async () => void answers.add(await ask().catch(({ code }) => code))
-  const { warnings } = await checkCluster({ ...brief, programs: createServices(), calls: { ask: { nodes, run } } })
-  return { answers: [...answers].sort(), warnings }
+  const { gaps } = await checkCluster({ ...brief, programs: createServices(), calls: { ask: { nodes, run } }, accept })
+  return { answers: [...answers].sort(), gaps }
 }
 
 describe('host names', { tags: 'slow' }, () => {
@@ -44,7 +45,7 @@ describe('host names', { tags: 'slow' }, () => {
   ])('routes a request from %s to %s', async (from, to, answers) => {
     expect(await collectAnswers(from, () => fetchText(`http://${to}:3000`, { headers: { connection: 'close' } }))).toEqual({
       answers,
-      warnings: [],
+      gaps: [],
     })
   })
 
@@ -58,11 +59,12 @@ describe('host names', { tags: 'slow' }, () => {
     ['cache', 6379, 'ENOTFOUND', /cache:6379 \(Redis\)/],
     ['payments', 80, 'ECONNREFUSED', /payments listens on 3000/],
     ['localhost', 3000, 'ECONNREFUSED', /ambiguous: payments, orders-0 and orders-1/],
-  ])('explains why %s:%i is unreachable', async (name, port, code, warning) => {
+  ])('explains why %s:%i is unreachable', async (name, port, code, cause) => {
     // A real connection would wait for this lookup forever.
-    const { answers, warnings } = await collectAnswers('client', () => once(net.connect({ host: name, port, lookup: () => {} }), 'connect'))
+    const connect = () => once(net.connect({ host: name, port, lookup: () => {} }), 'connect')
+    const { answers, gaps } = await collectAnswers('client', connect, [`unbound-address:${name}:${port}`])
     expect(answers).toEqual([code])
-    expect(warnings[0]).toMatch(warning)
+    expect(gaps.map(describeGap).join()).toMatch(cause)
   })
 
   it('lets a property fetch, and spares the links of a program', async () => {
@@ -97,10 +99,20 @@ describe('the boundary of the simulation', () => {
     expect(onConnection).toHaveBeenCalledOnce()
   })
 
-  it('does not warn of a node that listens late', async () => {
+  it('is inconclusive if an address is never bound, unless that gap is accepted', async () => {
+    const options = { ...brief, nodes: 1, start: () => net.connect(7000, host).on('error', () => {}) }
+    const name = `unbound-address:${host}:7000`
+    await expect(observeRuns(options)).rejects.toThrow(`inconclusive: no violation, but the check has the gap ${name}`)
+    expect(await observeRuns({ ...options, accept: [name, 'lmdb', 'rocksdb-js', 'other'] })).toMatchObject({
+      summary: expect.stringContaining(`accepted gap: ${name}`),
+      warnings: [expect.stringContaining('other has no effect')],
+    })
+  })
+
+  it('has no gap if a node listens late', async () => {
     const connect = (): unknown => net.connect(7000, host).on('error', () => setTimeout(connect, 60))
     const start = ({ id }: { id: number }) => (id === 0 ? setTimeout(() => net.createServer().listen(7000), 100) : connect())
-    expect((await observeRuns({ ...brief, start })).warnings).toEqual([])
+    expect((await observeRuns({ ...brief, start })).gaps).toEqual([])
   })
 })
 

@@ -41,16 +41,22 @@ export function guardRealAddons(patches: Patches, onChange: Refuse): void {
 /** Matches the packages of the databases whose calls cannot be intercepted. One of the groups has the name that users know. */
 const unguardedPackages = /^(?:@(lmdb|duckdb|lancedb)\/.*|@harperfast\/(rocksdb-js).*|(lmdb|node-lmdb|duckdb|kuzu|realm))$/
 
+/** Returns whether users know such a database by this name. */
+export function isUnguardedDatabase(name: string): boolean {
+  return [name, `@${name}/`, `@harperfast/${name}`].some((spelling) => findDatabaseName(spelling) === name)
+}
+
+function findDatabaseName(packageName: string): string | undefined {
+  return unguardedPackages.exec(packageName)?.slice(1).join('')
+}
+
 /**
  * Refuses a process in which such a database is loaded, now or later. lmdb, for example, has methods that cannot be replaced.
  * @param accept the packages through which the user lets nodes change files
  */
 export function refuseUnguardedAddons(patches: Patches, accept: readonly string[]): void {
   visitAddons(patches, (_, file) => {
-    const name = unguardedPackages
-      .exec(findPackageName(file) ?? '')
-      ?.slice(1)
-      .join('')
+    const name = findDatabaseName(findPackageName(file) ?? '')
     if (name === undefined || accept.includes(name)) return
     throw new UserError(
       'impure',

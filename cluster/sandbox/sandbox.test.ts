@@ -136,9 +136,9 @@ it('names the package that starts real I/O through Node', async () => {
   await expect(observeRuns({ start })).rejects.toThrow('(a file watcher of the package watcher, with FSWatcher)')
 })
 
-it('warns of synchronous file access', async () => {
-  const { warnings } = await observeRuns({ nodes: 1, start: () => fs.readFileSync('LICENSE') })
-  expect(warnings).toEqual([expect.stringContaining('real I/O (fs.readFileSync)')])
+it('mentions synchronous file access', async () => {
+  const { summary } = await observeRuns({ nodes: 1, start: () => fs.readFileSync('LICENSE') })
+  expect(summary).toContain('real I/O (fs.readFileSync)')
 })
 
 it('simulates the functions that were saved in load', async () => {

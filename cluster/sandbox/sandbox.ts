@@ -88,8 +88,8 @@ function nameOf({ simulator, id }: Incarnation): string {
 
 export class Sandbox {
   /** Complete sentences about real I/O that does not disturb the order of events. */
-  readonly warnings: Set<string> = new Set()
-  readonly unbound: UnboundAddresses = new UnboundAddresses(this.warnings)
+  readonly untested: Set<string> = new Set()
+  readonly unbound: UnboundAddresses = new UnboundAddresses()
   /** The first real I/O that makes runs meaningless. */
   #escape: UserError | null = null
   /** The number of `process.nextTick` calls by nodes. */
@@ -266,8 +266,8 @@ export class Sandbox {
       this.#recordEscape(error)
       throw error
     }
-    const warn = (what: string): void => {
-      this.warnings.add(`A node used real I/O (${what}). Files are shared by all nodes and runs, and no fault affects them; use disk.`)
+    const noteRealIo = (what: string): void => {
+      this.untested.add(`A node used real I/O (${what}). Files are shared by all nodes and runs, and no fault affects them; use disk.`)
     }
     guardRealFiles(patches, (node, file, isAsynchronous) =>
       refuse(isAsynchronous ? describeEscape(node, { what: fileCall }) : describeChange(node, `the real file ${file}`)),
@@ -275,7 +275,7 @@ export class Sandbox {
     guardRealDatabases(
       patches,
       (node, database) => refuse(describeChange(node, database)),
-      () => warn('node:sqlite'),
+      () => noteRealIo('node:sqlite'),
     )
     guardRealAddons(patches, (node, database) =>
       refuse(
@@ -290,7 +290,7 @@ export class Sandbox {
     simulateMethods(patches, fs, {
       readFileSync: (_, ...args: unknown[]) => {
         // `require` reads modules through this function.
-        if (!isStrayCallback() && !/\.([cm]?[jt]sx?|map)$|node_modules/.test(String(args[0]))) warn('fs.readFileSync')
+        if (!isStrayCallback() && !/\.([cm]?[jt]sx?|map)$|node_modules/.test(String(args[0]))) noteRealIo('fs.readFileSync')
         return Reflect.apply(readFileSync, fs, args)
       },
     })

@@ -239,12 +239,12 @@ describe.skipIf(isMissing)(`node:sqlite${isMissing ? ' (skipped: needs Node 22.1
     },
   )
 
-  it('warns if only a real power failure would lose commits', async () => {
-    const { warnings } = await createApp(`db.exec('pragma journal_mode = WAL; pragma synchronous = NORMAL')`).check({
+  it('has a gap if only a real power failure would lose commits', async () => {
+    const check = createApp(`db.exec('pragma journal_mode = WAL; pragma synchronous = NORMAL')`).check({
       loseUnsyncedWrites: true,
       calls: { add: ({ db }) => db.exec('insert into t values (1)') },
       always: { durable: ({ app }, history) => app[0].list().length >= history.filter(({ type }) => type === 'ok').length },
     })
-    expect(warnings).toEqual([expect.stringContaining('PRAGMA synchronous')])
+    await expect(check).rejects.toThrow(/gap unsynced-commits.*PRAGMA synchronous/s)
   })
 })

@@ -2,9 +2,11 @@
  * Gives programs a `node:sqlite` whose databases belong to their node and run. A database is tied to an inode of the node's files, so it
  * follows renames and removals. Its pages are kept apart, in a `DatabaseFile`.
  */
+
 import fs from 'node:fs'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { createGap, type Gap } from '../../core/gaps.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { AnyFunction, Patches } from '../../runtime/patches.ts'
 import type { Incarnation } from '../engine/simulator.ts'
@@ -33,11 +35,13 @@ const overridden = [
 ] as const
 /** The two bytes at this offset of a database's header are 2 in WAL mode, and otherwise 1. */
 const formatOffset = 18
-const durabilityWarning = 'loseUnsyncedWrites never undoes a SQLite commit, but with this PRAGMA synchronous a real power failure can.'
+const durabilityGap = createGap('unsynced-commits', {
+  cause: 'loseUnsyncedWrites never undoes a SQLite commit, but with this PRAGMA synchronous a real power failure can.',
+})
 
-export function simulateSqlite(patches: Patches, files: SimulatedFiles, warnings: Set<string>): void {
+export function simulateSqlite(patches: Patches, files: SimulatedFiles, gaps: Set<Gap>): void {
   const sqlite = loadSqlite()
-  if (sqlite !== undefined) new SimulatedSqlite(sqlite, files, warnings).install(patches)
+  if (sqlite !== undefined) new SimulatedSqlite(sqlite, files, gaps).install(patches)
 }
 
 class SimulatedSqlite {
@@ -46,16 +50,16 @@ class SimulatedSqlite {
   readonly #nativeMethods: Map<PropertyKey, AnyFunction> = new Map()
   readonly #calculator: Database
   readonly #files: SimulatedFiles
-  readonly #warnings: Set<string>
+  readonly #gaps: Set<Gap>
   readonly #databases: WeakMap<StoredFile, DatabaseFile> = new WeakMap()
   readonly #overrides: WeakMap<Database, Overrides> = new WeakMap()
 
-  constructor(sqlite: Sqlite, files: SimulatedFiles, warnings: Set<string>) {
+  constructor(sqlite: Sqlite, files: SimulatedFiles, gaps: Set<Gap>) {
     this.#sqlite = sqlite
     this.#NativeDatabase = sqlite.DatabaseSync
     this.#calculator = new sqlite.DatabaseSync(':memory:')
     this.#files = files
-    this.#warnings = warnings
+    this.#gaps = gaps
   }
 
   install(patches: Patches): void {
@@ -100,7 +104,7 @@ class SimulatedSqlite {
     const refuse = (what: string, remedy: string): never => this.#refuse(node, what, remedy)
     const onCommit = (): void => {
       this.#files.mount(node).noteCommit(stored as StoredFile, path)
-      if (this.#files.losesUnsyncedWrites && connection.skipsSync) this.#warnings.add(durabilityWarning)
+      if (this.#files.losesUnsyncedWrites && connection.skipsSync) this.#gaps.add(durabilityGap)
     }
     const connection = new Connection({ node, native, file, calculator: this.#calculator, onCommit, refuse })
     const close = (): void => {

@@ -28,7 +28,7 @@ export class TestTransaction {
   add(run: Run): void {
     const connections = [...(usersByRun.get(run)?.values() ?? [])]
     this.#isShared ||= connections.some(({ calls, hasTestTransaction }) => hasTestTransaction && calls.size > 1)
-    if (this.#isShared) run.addAssumption(warning)
+    if (this.#isShared) run.addWarning(warning)
   }
 
   /** Adds the warning to the race that a search reports, or to its error, unless that is the reason of an abort. */

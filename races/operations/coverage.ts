@@ -1,19 +1,22 @@
 /** Collects what the runs of a search of `operations` have exercised, and turns that into the result of a pass. */
 
-import { enforceFailOnWarning, printCaveats, summarize } from '../../core/caveats.ts'
 import { pick } from '../../core/collections.ts'
 import { badOption, thrownText } from '../../core/errors.ts'
+import { createGap, describeGap, type Gap } from '../../core/gaps.ts'
 import { redact } from '../../core/redact.ts'
 import { formatCount, joinWithAnd, plural } from '../../core/text/quantities.ts'
 import { findVacuity, toWarnings } from '../../properties/review/caveat.ts'
 import type { RequestGuard } from '../adapters/http/request-guard.ts'
-import { RunCaveats } from '../coverage.ts'
+import { concludeSearch, RunCaveats } from '../coverage.ts'
 import { listUntriedStarts } from '../scheduler/microtasks.ts'
 import type { ScenarioExecution, ScenarioExecutor } from './executor.ts'
 import type { FindingSet } from './findings.ts'
 import { DuplicateInvocations } from './invocations.ts'
 import type { ScenarioJudge } from './judge.ts'
 import type { OperationsPlan, RaceOperationsResult } from './options.ts'
+
+const noEvidence =
+  'The operations return and store nothing, so only errors and hangs could be found; give observe, or use criticalSection().'
 
 export class OperationsCoverage extends RunCaveats {
   scenarios = 0
@@ -56,28 +59,25 @@ export class OperationsCoverage extends RunCaveats {
   }
 
   /**
-   * Returns the result, and prints its warnings.
+   * Returns the result, and prints its caveats.
    * @throws UserError if an operation or the whole object was not checked
-   * @throws Error if `failOnWarning` is not met
+   * @throws Error if a gap is not accepted, or `failOnWarning` is not met
    */
   conclude(executor: ScenarioExecutor, judge: ScenarioJudge, findings: FindingSet): RaceOperationsResult {
     const { scenarios, schedules, isReplay } = this
     if (!isReplay) this.#requireChecked(judge)
     const { teardownFailure } = executor
     if (teardownFailure !== undefined && findings.all.length === 0) throw teardownFailure.error
-    const undecided = [...judge.undecided].filter((scenario) => !findings.explains(scenario))
-    const unusedEntries = findings.unusedEntries.filter((entry) => !this.#guard.usedEntries.has(String(entry)))
+    const gaps = this.#listGaps(judge, findings)
+    const unusedEntries = findings.unusedEntries.filter(
+      (entry) => !this.#guard.usedEntries.has(String(entry)) && !gaps.some(({ name }) => name === entry),
+    )
     const warnings = [
-      ...this.listGaps(),
-      ...this.assumptions,
-      ...(isReplay ? [] : [...this.#describeWeakness(), ...toWarnings(judge.review.caveats)]),
-      ...describeAny(undecided, () => `Runs of ${plural(undecided.length, 'scenario')} had too many sequential orders to be judged.`),
+      ...this.listBlindSpots(),
+      ...this.warnings,
+      ...(isReplay || this.#hasEvidence ? [] : [noEvidence]),
+      ...(isReplay ? [] : toWarnings(judge.review.caveats)),
       ...describeAny(judge.varyingFields, (list) => `The parts of ${list} that vary between sequential runs were not compared.`),
-      ...describeAny(
-        judge.unrepeatable,
-        (list) =>
-          `These failures did not recur, so they need state that setup does not reset, such as a cache that the first call fills: ${list}.`,
-      ),
       ...describeAny(isReplay ? [] : unusedEntries, (list) => `These entries of accept match no finding; remove them: ${list}.`),
       ...(teardownFailure === undefined ? [] : [`teardown failed: ${thrownText(teardownFailure.error)}`]),
       ...(executor.hasTeardownHung ? ['teardown did not always finish; if it must, make it an operation to see why.'] : []),
@@ -93,6 +93,7 @@ export class OperationsCoverage extends RunCaveats {
       ...this.listUntested(),
       ...listUntriedStarts(),
       ...timeouts,
+      ...this.assumptions,
       ...[...this.#duplicates.names].map(
         (name) =>
           `Whether ${name} may run twice at once with equal arguments, as it did although sequential calls need it once; if not, give it { effect: true }.`,
@@ -101,10 +102,9 @@ export class OperationsCoverage extends RunCaveats {
     ]
     const verdict = `No race in ${plural(schedules, 'schedule')} of ${plural(scenarios, 'scenario')}`
     const exception = accepted.length === 0 ? '' : `, apart from ${plural(accepted.length, 'accepted finding')}`
-    const shared = summarize([`${verdict}${exception}, but one may remain.`], { warnings, untested })
-    enforceFailOnWarning('checkRaces', shared, this.#plan)
-    printCaveats('checkRaces', { warnings: shared.warnings, untested: timeouts })
-    const notes = [...new Set([...this.notes, ...untested, ...warnings])].map((note) => redact(note))
+    const printed = [...timeouts, ...this.assumptions]
+    const shared = concludeSearch(`${verdict}${exception}, but one may remain.`, { gaps, warnings, untested }, printed, this.#plan)
+    const notes = [...new Set([...this.notes, ...gaps.map(describeGap), ...untested, ...warnings])].map((note) => redact(note))
     const uncontrolled = [...this.uncontrolled].map((io) => redact(io))
     return { scenarios, schedules, accepted, exhausted: false, uncontrolled, notes, ...shared }
   }
@@ -124,11 +124,20 @@ export class OperationsCoverage extends RunCaveats {
     if (vacuity !== null) throw badOption(`checkRaces: nothing was checked. ${vacuity}`)
   }
 
-  #describeWeakness(): string[] {
-    if (!this.#hasEvidence)
-      return ['The operations return and store nothing, so only errors and hangs could be found; give observe, or use criticalSection().']
-    if (this.#hasOverlap || this.#hasReference) return []
-    return ['No two calls overlapped, so no race was possible; make each operation return its promise, or give a reference.']
+  #listGaps(judge: ScenarioJudge, findings: FindingSet): Gap[] {
+    const gaps: Gap[] = []
+    if (!this.isReplay && this.#hasEvidence && !this.#hasOverlap && !this.#hasReference)
+      gaps.push(createGap('no-overlap', { cause: 'No two calls overlapped, so no race was possible.' }))
+    const undecided = [...judge.undecided].filter((scenario) => !findings.explains(scenario)).length
+    if (undecided > 0)
+      gaps.push(
+        createGap('undecided-scenarios', {
+          cause: `Runs of ${plural(undecided, 'scenario')} had too many sequential orders to be judged.`,
+        }),
+      )
+    const failures = joinWithAnd([...judge.unrepeatable].map(String))
+    const cause = `These failures did not recur, so they need state that setup does not reset, such as a cache that the first call fills: ${failures}.`
+    return failures === '' ? gaps : [...gaps, createGap('unrepeatable-failure', { cause })]
   }
 }
 

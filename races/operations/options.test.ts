@@ -52,7 +52,12 @@ it.each([
   ['a value is gone', 'o1;|get(1)|;;a'],
   ['the steps differ', 'o1;|get(0)|;;aaaaaa'],
 ])('runs the whole search in place of a replay if %s', async (_, replay) => {
-  const { scenarios, warnings } = await checkRaces({ ...valid, replay, schedules: 30 } as never as GivenOperationsOptions)
+  const { scenarios, warnings } = await checkRaces({
+    ...valid,
+    replay,
+    schedules: 30,
+    accept: ['no-overlap'],
+  } as never as GivenOperationsOptions)
   expect(scenarios).toBeGreaterThan(1)
   expect(warnings).toContainEqual(expect.stringContaining('so the whole search ran'))
 })

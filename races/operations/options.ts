@@ -45,8 +45,8 @@ export interface RaceOperationsOptions<App, Entries> extends Pick<RaceOptions<Ap
   /** How the results of the calls are judged. */
   readonly results?: Pick<NonNullable<RaceOptions<App, never>['results']>, 'conflict'>
   /**
-   * The findings that are intended, by their names or by patterns of names. It also names the public hosts to which requests with unsafe
-   * methods may go.
+   * The findings that are intended, by their names or by patterns of names. It also names the gaps that do not fail the test, and the public
+   * hosts to which requests with unsafe methods may go.
    */
   readonly accept?: readonly (string | RegExp)[]
   /** The number of schedules to run, over all scenarios. By default the search covers every pair of operations, and has a budget of steps. */

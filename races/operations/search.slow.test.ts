@@ -258,13 +258,20 @@ describe('a search that checks too little', () => {
 
   it('warns if nothing is returned', () => expect(check(wait)).rejects.toThrow('only errors and hangs could be found'))
 
-  it('warns if no calls overlap', () => expect(check(() => 1)).rejects.toThrow('No two calls overlapped'))
+  it('has a gap if no calls overlap, which only its name accepts', async () => {
+    const options = { setup: () => {}, operations: { one: () => 1 }, schedules: 20 }
+    await expect(checkRaces({ ...options, accept: [/overlap/] })).rejects.toThrow(/gap no-overlap.*No two calls overlapped/s)
+    expect(await checkRaces({ ...options, accept: ['no-overlap'] })).toMatchObject({ gaps: [{ isAccepted: true }], warnings: [] })
+  })
 
-  it('warns if it has not covered every pair', () => expect(check(async () => 1, 2)).rejects.toThrow('every pair of operations'))
+  it('says if it has not covered every pair', async () => {
+    const { untested } = await checkRaces({ setup: () => {}, operations: { one: controlled(async () => 1) }, schedules: 2 })
+    expect(untested).toContainEqual(expect.stringContaining('every pair of operations'))
+  })
 
-  it('warns if fallible is used with calls', async () => {
+  it('says if fallible is used with calls', async () => {
     const load = fallible(async () => 1, 'load')
-    expect((await checkRaces({ setup: () => {}, calls: { load } })).warnings).toContainEqual(expect.stringContaining('load never failed'))
+    expect((await checkRaces({ setup: () => {}, calls: { load } })).untested).toContainEqual(expect.stringContaining('load never failed'))
   })
 })
 

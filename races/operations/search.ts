@@ -156,7 +156,7 @@ class OperationsSearch {
       ...[...this.#findings.crowded.keys()].map((trigger) => `There may be more findings that involve ${trigger}.`),
       ...this.#interruptions,
       ...(this.#plan.seed === 1 ? [] : [`The seed was ${this.#plan.seed}; a replay needs it too.`]),
-      ...this.#coverage.listGaps(),
+      ...this.#coverage.listBlindSpots(),
     ])
   }
 

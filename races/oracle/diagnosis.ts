@@ -1,9 +1,10 @@
 /** Finds out which option would accept a failed run, by comparing it again as if that option were set. */
+import { describeGap } from '../../core/gaps.ts'
 import type { RaceExecution } from '../executor.ts'
 import type { AnyRaceOptions } from '../options.ts'
 import { leasesOf } from '../scheduler/leases.ts'
 import { type ComparisonRules, listOmittable, type SerialViolation } from './comparison.ts'
-import { describeLateUnlock } from './late-unlock.ts'
+import { createLateUnlockGap } from './late-unlock.ts'
 import type { RaceOutcomePattern } from './outcome-pattern.ts'
 import { hasStatus, isDefect, isRejection } from './refusal.ts'
 import { explainRetries, suggestConflict, suggestIgnoringResults } from './remedies.ts'
@@ -32,7 +33,7 @@ export async function diagnose(execution: RaceExecution, violation: SerialViolat
   const { options, rules, patterns } = context
   const isNew = (name: string): boolean => !patterns.some((pattern) => pattern.hasResult(outcome.results[name] ?? null, outcome.clock))
   const { lateUnlock } = leasesOf(run)
-  const remedies = lateUnlock === undefined ? [] : [describeLateUnlock(lateUnlock)]
+  const remedies = lateUnlock === undefined ? [] : [describeGap(createLateUnlockGap(lateUnlock))]
   if (violation.kind === 'stuck') return { remedies }
   if (run.fault !== undefined && rules.retries) remedies.push(...explainRetries(execution, isNew(run.fault.call.name)))
   if (violation.kind === 'check') return { remedies }

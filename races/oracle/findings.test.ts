@@ -24,11 +24,15 @@ it('names the aborted calls in alphabetical order', () => {
   expect(findings.listNotes([])).toEqual([expect.stringContaining('refused as a conflict: pay, ship.')])
 })
 
-it('notes an overlap once, and warns of it unless check decides', () => {
+it('notes an overlap once, which is a gap unless check decides', () => {
   const findings = new OracleFindings()
   for (let run = 0; run < 2; run++) findings.addOverlap('pay', 'a job')
   const overlap = [expect.stringContaining('pay seems to wait for a job')]
-  expect([findings.listNotes([]), findings.listWarnings(false), findings.listWarnings(true)]).toEqual([overlap, overlap, []])
+  expect([findings.listNotes([]), findings.listGaps(false), findings.listGaps(true)]).toMatchObject([
+    overlap,
+    [{ name: 'overlapping-calls:pay' }],
+    [],
+  ])
 })
 
 it('shortens a long list of generated values to the names of their fields in a report', () => {

@@ -1,7 +1,8 @@
 /** Collects what the oracle learns beside its verdicts, and words it for a report. */
+import { createGap, describeGap, type Gap } from '../../core/gaps.ts'
 import { joinWithAnd } from '../../core/text/quantities.ts'
 import type { LateUnlock } from '../scheduler/leases.ts'
-import { describeLateUnlock } from './late-unlock.ts'
+import { createLateUnlockGap } from './late-unlock.ts'
 import type { RaceOutcomePattern } from './outcome-pattern.ts'
 
 /** The most generated values that a report lists by their paths. It shortens a longer list to as many names of fields. */
@@ -24,12 +25,13 @@ export class OracleFindings {
   lateUnlock: LateUnlock | undefined
   /** The warning about the first schedule that matched only orders which contradict real time. */
   reversal: string | undefined
-  /** The sentences that tell the user which calls overlapped even in the serial runs. */
-  readonly #overlaps: Set<string> = new Set()
+  /** The gaps of the calls that overlapped even in the serial runs, by their causes. */
+  readonly #overlaps: Map<string, Gap> = new Map()
 
   /** Records that a call of a serial run was still under way when something else started. */
   addOverlap(name: string | undefined, awaited: 'a job' | 'another call'): void {
-    this.#overlaps.add(`${name} seems to wait for ${awaited}, so the two overlap even in the serial orders; give check.`)
+    const cause = `${name} seems to wait for ${awaited}, so the two overlap even in the serial orders.`
+    this.#overlaps.set(cause, createGap('overlapping-calls', { subject: String(name), cause }))
   }
 
   /**
@@ -57,15 +59,18 @@ export class OracleFindings {
       ...(this.hasUntriedVariants
         ? ['Keys can expire and jobs can run between the calls in more ways than were tried; one of those may have this outcome.']
         : []),
-      ...this.#overlaps,
+      ...[...this.#overlaps.values()].map(describeGap),
     ]
   }
 
-  /** Lists the findings which mean that a race may have passed. An overlap is harmless if `check` judges the outcomes. */
-  listWarnings(hasCheck: boolean): string[] {
+  /** An overlap is harmless if `check` judges the outcomes. */
+  listGaps(hasCheck: boolean): Gap[] {
+    return [...(hasCheck ? [] : this.#overlaps.values()), ...(this.lateUnlock === undefined ? [] : [createLateUnlockGap(this.lateUnlock)])]
+  }
+
+  /** Lists the findings which mean that a race may have passed. */
+  listWarnings(): string[] {
     return [
-      ...(hasCheck ? [] : this.#overlaps),
-      ...(this.lateUnlock === undefined ? [] : [describeLateUnlock(this.lateUnlock)]),
       ...(this.reversal === undefined ? [] : [this.reversal]),
       ...(this.unreadFailures.size === 0
         ? []

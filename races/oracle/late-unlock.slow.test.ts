@@ -14,7 +14,7 @@ import { silenceWarnings } from './testing/warnings.ts'
 silenceWarnings()
 
 const work = controlled(async () => {}, 'work')
-const remedy = 'A call deletes key lock after it has expired and passed to another call; store a token'
+const remedy = 'A call deletes key lock after it has expired and passed to another call. Store a token'
 const setup = () => ({ lock: new ExpiringKey<string>('lock', 5000), holders: new Set<string>(), hasLostLock: false })
 type App = ReturnType<typeof setup>
 
@@ -33,9 +33,9 @@ function defineProgram(names: string, { hasToken = false, steps = 0 } = {}): Any
 const createReplay = (steps = 0) => `aabb!${'a'.repeat(steps + 1)}.`
 
 describe('a late unlock', () => {
-  it('is a warning if it does no visible damage, unless the call compares a token', async () => {
-    expect((await checkRaces(defineProgram('ab'))).warnings).toEqual([expect.stringContaining(remedy)])
-    expect((await checkRaces(defineProgram('ab', { hasToken: true }))).warnings).toEqual([])
+  it('is a gap if it does no visible damage, unless the call compares a token', async () => {
+    await expect(checkRaces(defineProgram('ab'))).rejects.toThrow(`gap: ${remedy}`)
+    expect((await checkRaces(defineProgram('ab', { hasToken: true }))).gaps).toEqual([])
   })
 
   /** Fails if a third call gets the lock while the second has it. */
@@ -66,7 +66,8 @@ describe('a late unlock', () => {
 
   it('is followed up only if the lock lives no longer than maxPause', async () => {
     await raceOf(checkRaces({ ...detectThirdHolder(), replay, maxPause: 5000 }))
-    expect((await checkRaces({ ...detectThirdHolder(), replay, maxPause: 4999 })).warnings).toContainEqual(expect.stringContaining(remedy))
+    const { gaps } = await checkRaces({ ...detectThirdHolder(), replay, maxPause: 4999, accept: ['late-unlock'] })
+    expect(gaps).toMatchObject([{ name: 'late-unlock', isAccepted: true }])
   })
 })
 

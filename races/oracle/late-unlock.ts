@@ -4,6 +4,7 @@
  * beyond the budget of the systematic search. The late unlock itself shows early, so it triggers random schedules that all begin with the
  * lock passing from its holder to the successor. Code that releases only its own lock runs none.
  */
+import { createGap, type Gap } from '../../core/gaps.ts'
 import { type Random, seeded } from '../../core/random.ts'
 import { formatCount } from '../../core/text/quantities.ts'
 import type { RaceExecution, RaceExecutor } from '../executor.ts'
@@ -43,9 +44,8 @@ export class LateUnlockProbe {
   }
 }
 
-/** Returns a sentence that names a late unlock and its remedy. */
-export function describeLateUnlock({ lock }: LateUnlock): string {
-  return `A call deletes ${lock} after it has expired and passed to another call; store a token in the lock, and compare and delete it in one script.`
+export function createLateUnlockGap({ lock }: LateUnlock): Gap {
+  return createGap('late-unlock', { cause: `A call deletes ${lock} after it has expired and passed to another call.` })
 }
 
 /**

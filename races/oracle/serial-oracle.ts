@@ -13,8 +13,11 @@
  *
  * A *follow-up* is a further run derived from a schedule; see late-retry.ts and late-unlock.ts.
  */
+
+import type { MergedCaveats } from '../../core/caveats.ts'
 import { sortBy, uniqBy } from '../../core/collections.ts'
 import { badOption } from '../../core/errors.ts'
+import { createGap } from '../../core/gaps.ts'
 import { formatCount } from '../../core/text/quantities.ts'
 import { waitUntilNext } from '../../runtime/real-time.ts'
 import { isUnsuccessful } from '../attempts.ts'
@@ -36,6 +39,14 @@ import { listNewServerErrors } from './refusal.ts'
 import { maxProbes, SerialPatterns } from './serial-patterns.ts'
 import { extendVariant, SerialRunner, type SerialVariant } from './serial-runs.ts'
 import { containsWholeSeconds } from './text-pattern.ts'
+
+/** The reasons why some keys never expire early, as clauses. */
+const expiryObstacles = {
+  stuck: 'a call does not finish if one expires between calls',
+  checkFails: 'check fails if one expires between calls; fix that if it is a bug, or else make the test allow it',
+  tooMany: 'they can expire between calls in too many ways',
+}
+type ExpiryObstacle = keyof typeof expiryObstacles
 
 export interface SerialOutcome {
   /** The names of the calls, in the order in which they ran. */
@@ -89,7 +100,7 @@ export class SerialOracle {
   readonly #repeatable: Map<string, boolean> = new Map()
   #deferredBudget: number = maxDeferredVariants
   /** The shortest time to live whose expiry the test does not allow, and a clause that says why. */
-  #expiryLimit: { readonly ttlMs: number; readonly reason: string } | undefined
+  #expiryLimit: { readonly ttlMs: number; readonly reason: ExpiryObstacle } | undefined
   /** Whether the operations of the calls, or their results, differ between the latest runs of the serial orders. */
   #doOperationsDependOnOrder = false
   /** The sets of omittable calls, as JSON, whose orders have run in two different seconds. */
@@ -145,15 +156,15 @@ export class SerialOracle {
     return this.#findings.listNotes(this.#rules.hasCheck ? [] : this.#listPatterns(), isBrief)
   }
 
-  /** The notes which mean that a race may have passed for a serial outcome, or was never tried. */
-  get warnings(): string[] {
-    const limit = this.#expiryLimit
-    return [
-      ...this.#findings.listWarnings(this.#rules.hasCheck),
-      ...(limit === undefined
-        ? []
-        : [`Keys that live ${formatCount(limit.ttlMs)} ms or more never expired early, because ${limit.reason}.`]),
-    ]
+  /** Returns the caveats of a search without a race. */
+  listCaveats(): MergedCaveats {
+    const [gaps, warnings] = [this.#findings.listGaps(this.#rules.hasCheck), this.#findings.listWarnings()]
+    if (this.#expiryLimit === undefined) return { gaps, warnings, untested: [] }
+    const { ttlMs, reason } = this.#expiryLimit
+    const cause = `Keys that live ${formatCount(ttlMs)} ms or more never expired early, because ${expiryObstacles[reason]}.`
+    // A correct `check` often assumes that no key expires, as that of a rate limiter does.
+    if (reason !== 'stuck') return { gaps, warnings, untested: [cause] }
+    return { gaps: [...gaps, createGap('stuck-after-expiry', { cause })], warnings, untested: [] }
   }
 
   /** Returns whether the calls change anything: stored data, effects, or what an operation or a call returns in another order. */
@@ -486,8 +497,7 @@ export class SerialOracle {
       if (variant.ttlMs > 0 && !includesExpiries) continue
       if (variant.polls === 0 && count++ < maxVariantsPerOrder) queue.push(...(await this.#runVariant(variant)))
       // A failure of `check` is never compared with further variants, so an expiry that it may reject must not happen.
-      else if (this.#rules.hasCheck && variant.ttlMs > 0)
-        this.#limitExpiries(variant.ttlMs, 'they can expire between calls in too many ways')
+      else if (this.#rules.hasCheck && variant.ttlMs > 0) this.#limitExpiries(variant.ttlMs, 'tooMany')
       else this.#defer(variant)
     }
   }
@@ -497,8 +507,7 @@ export class SerialOracle {
     if (ttlMs >= this.expiryLimitMs) return []
     const { execution, ttls } = await this.#runner.run(order, answers)
     if (execution.stuck.length > 0 || execution.checkFailure !== null) {
-      const failure = execution.stuck.length > 0 ? 'a call does not finish' : 'check fails'
-      this.#limitExpiries(ttlMs, `${failure} if one expires between calls; fix that if it is a bug, or else make the test allow it`)
+      this.#limitExpiries(ttlMs, execution.stuck.length > 0 ? 'stuck' : 'checkFails')
       return []
     }
     const hasExpiry = answers.some((answer, at) => answer && (ttls[at] ?? 1) > 0)
@@ -510,7 +519,7 @@ export class SerialOracle {
     if (!this.#serial.has(variant)) this.#deferred.set(JSON.stringify([variant.order, variant.answers]), variant)
   }
 
-  #limitExpiries(ttlMs: number, reason: string): void {
+  #limitExpiries(ttlMs: number, reason: ExpiryObstacle): void {
     if (ttlMs > 0 && ttlMs < this.expiryLimitMs) this.#expiryLimit = { ttlMs, reason }
   }
 

@@ -181,8 +181,8 @@ describe('a key that can expire between the calls', () => {
     const outcomes = new Set<string>()
     const check = ([short, long, longest]: Keys) =>
       outcomes.add(`${short?.value} ${long?.value}`) && long?.value === 2 && longest?.value === 2
-    const { warnings } = await checkRaces({ ...options, setup: createKeys(1000, 2000, 3000), check, schedules: 10 })
-    expect(warnings).toContainEqual(
+    const { untested } = await checkRaces({ ...options, setup: createKeys(1000, 2000, 3000), check, schedules: 10 })
+    expect(untested).toContainEqual(
       expect.stringMatching(/^Keys that live 2,000 ms or more never expired early, because check fails if one expires between calls; fix/),
     )
     expect(outcomes).toContain('1 2')
@@ -190,15 +190,16 @@ describe('a key that can expire between the calls', () => {
 
   it('lives on if its expiry leaves a call waiting', async () => {
     const read = async ([key]: Keys) => (key?.value !== undefined && (await key.get()) === undefined ? never() : 'read')
-    const { warnings } = await checkRaces({ setup: createKeys(1000), calls: { hit, read }, separate: true })
-    expect(warnings).toContainEqual(expect.stringContaining('1,000 ms or more never expired early, because a call does not finish if one'))
+    await expect(checkRaces({ setup: createKeys(1000), calls: { hit, read }, separate: true })).rejects.toThrow(
+      /gap stuck-after-expiry.*1,000 ms or more never expired early, because a call does not finish if one/s,
+    )
   })
 
   it('lives on under check if the ways to expire are too many to try', async () => {
     const search = (count: number) =>
       checkRaces({ ...options, setup: createKeys(...Array(count).fill(1000)), check: () => true, replay: 'a' })
-    expect((await search(6)).warnings).toContainEqual(expect.stringContaining('because they can expire between calls in too many ways.'))
-    expect((await search(5)).warnings).not.toContainEqual(expect.stringContaining('never expired early'))
+    expect((await search(6)).untested).toContainEqual(expect.stringContaining('because they can expire between calls in too many ways.'))
+    expect((await search(5)).untested).not.toContainEqual(expect.stringContaining('never expired early'))
   })
 
   it('explains an outcome by a way to expire that was put off', async () => {

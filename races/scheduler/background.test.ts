@@ -111,10 +111,10 @@ describe('a polling worker', () => {
     expect(result.schedules).toBe(1)
   })
 
-  it('is stopped with a warning if it always finds work', { tags: 'slow' }, async () => {
+  it('is stopped, and listed as untested, if it always finds work', { tags: 'slow' }, async () => {
     const tick = controlled(async (store: Store) => ++store.count)
-    const { warnings } = await checkRaces({ setup: pollEvery(2000, tick), calls: { ann: signUp('ann') }, observe, schedules: 1 })
-    expect(warnings).toContainEqual(expect.stringContaining('still found work after 100 rounds'))
+    const { untested } = await checkRaces({ setup: pollEvery(2000, tick), calls: { ann: signUp('ann') }, observe, schedules: 1 })
+    expect(untested).toContainEqual(expect.stringContaining('still found work after 100 rounds'))
   })
 
   it('is reported as untested if its period is too long', async () => {

@@ -9,8 +9,9 @@ import type { AnyClusterOptions, ClusterResult } from '../../cluster/options.ts'
 import { type ClusterSearch, type FailedRun, searchCluster, withClusterSearch } from '../../cluster/search.ts'
 import type { UserWorkload } from '../../cluster/user-workload.ts'
 import { type MergedCaveats, mergeCaveats } from '../../core/caveats.ts'
+import { pick } from '../../core/collections.ts'
 import { isUserError } from '../../core/errors.ts'
-import { createGap, type Gap } from '../../core/gaps.ts'
+import { createGap, type Gap, getGapKind } from '../../core/gaps.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { RandomStream } from '../../core/random-stream.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
@@ -143,14 +144,16 @@ export async function replayNearby(
   const runs = typeof nearby === 'string' ? 0 : nearby.runs
   const ordinary = await getOrMake(searches, options.nodes, () => withHost(createHost, (host) => searchOrdinarily(guide, options, host)))
   if (typeof ordinary === 'object' && 'run' in ordinary) return describeFailure(ordinary, 'search', runs)
-  const warnings = [...new Set([nearby, ordinary].flatMap((search) => (typeof search === 'string' ? [] : search.warnings)))]
+  const shared = mergeCaveats([nearby, ordinary].flatMap((search) => (typeof search === 'string' ? [] : pick(search, 'gaps', 'warnings'))))
+  // Only the trace's own property must have been tested, which is judged below.
+  const sharedGaps = shared.gaps.filter((gap) => getGapKind(gap) !== 'untested-property')
   const conclude = (verdict: NearbyReplay['verdict'], reason: string, gaps: readonly Gap[] = []): NearbyReplay => ({
     verdict,
     reason,
     runs,
-    gaps,
-    untested: [],
-    warnings,
+    gaps: [...gaps, ...sharedGaps],
+    untested: typeof nearby === 'string' ? [] : nearby.scope,
+    warnings: shared.warnings,
   })
   if (typeof nearby === 'string') return conclude('inconclusive', nearby)
   const { faithfulRuns, gap } = nearby

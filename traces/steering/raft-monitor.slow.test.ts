@@ -43,6 +43,9 @@ describe('checkCluster with the option raft', () => {
     expect(property).toMatch(/^(stateMachineSafety|committedStays)$/)
   })
 
+  it('has a gap if no node ever shows a state', () =>
+    expect(checkBriefly({ ...correct, raft: () => null, runs: 10 })).rejects.toThrow('the gap untested-property:electionSafety'))
+
   it('reports the properties of commits as untested if nothing is shown as committed', async () => {
     const { untested } = await checkBriefly({ ...withState({ committed: 0 }), runs: 10 })
     expect(untested).toContain('stateMachineSafety')

@@ -2,8 +2,8 @@
 import { AssertionError } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import type { Model } from '../../checker/index.ts'
-import { type Caveats, enforceFailOnWarning, printCaveats, summarize } from '../../core/caveats.ts'
-import { type SharedCheckOptions, sharedOptionRules } from '../../core/check-options.ts'
+import { acceptGaps, type Caveats, describeOpenGaps, enforceFailOnWarning, printCaveats, summarize } from '../../core/caveats.ts'
+import { type AcceptOptions, acceptRule, type SharedCheckOptions, sharedOptionRules } from '../../core/check-options.ts'
 import { badOption, isUserError, thrownText, UserError } from '../../core/errors.ts'
 import { launcher } from '../../core/launcher.ts'
 import { suggest } from '../../core/names.ts'
@@ -24,7 +24,7 @@ import { abandonedReplayWarning, describeOutcome, type SystemResult, showSystem 
 import { type AnomalyResult, isGap, isViolation, randomSchedules, resolveGuarantees, SystemCheck } from './system-check.ts'
 
 /** Selects what a system replays. By default, that is the whole catalogue of its model. */
-export interface SystemCheckOptions extends SharedCheckOptions {
+export interface SystemCheckOptions extends SharedCheckOptions, AcceptOptions {
   /**
    * A counterexample to replay instead: a trace or its file. For a model of your own, pass the result of `replay(model, trace)`. If its
    * schedules pass, the catalogue is searched for a violation of its property; `only`, `skip` and `schedules` apply to that search.
@@ -106,9 +106,9 @@ export function defineSystem<Instance, Handle>(spec: SystemSpec<Instance, Handle
     model: spec.model,
     check: (options = {}) => checkSystem(untyped, callerFiles, options),
     assert: async (options = {}) => {
-      const { verdict, text, warnings } = await checkSystem(untyped, callerFiles, withPrintedProgress(subject, options))
+      const { verdict, text, gaps, warnings } = await checkSystem(untyped, callerFiles, withPrintedProgress(subject, options))
       if (verdict !== 'holds') throw new AssertionError({ message: text })
-      printCaveats(subject, { warnings })
+      printCaveats(subject, { gaps, warnings })
     },
   }
 }
@@ -154,14 +154,17 @@ async function checkSystem(spec: SystemSpec, callerFiles: readonly string[], opt
     skip: true,
     schedules: true,
     replay: true,
+    accept: acceptRule,
     ...sharedOptionRules,
   })
   requireInteger('schedules', options.schedules, 1)
   const check = new SystemCheck(spec, options.guarantee ?? spec.guarantee, options)
   const anomalies = await check.runner.open(callerFiles, () => runSelection(check, spec, options))
   const isComplete = !anomalies.some(isGap) && anomalies.some(({ schedules }) => schedules > 0) && !options.signal?.aborted
-  const verdict = anomalies.some(isViolation) ? 'violated' : isComplete ? 'holds' : 'inconclusive'
-  const shared = summarize([describeOutcome({ verdict, anomalies })], listCaveats(check, anomalies, verdict))
+  const found = anomalies.some(isViolation) ? 'violated' : isComplete ? 'holds' : 'inconclusive'
+  const caveats = acceptGaps(listCaveats(check, anomalies, found), options.accept, found === 'holds')
+  const verdict = describeOpenGaps(caveats) === null ? found : 'inconclusive'
+  const shared = summarize([describeOutcome({ verdict, anomalies, ...caveats })], caveats)
   if (verdict === 'holds') enforceFailOnWarning(subject, shared, options)
   const result = { name: check.name, guarantees: check.claims, verdict, anomalies, ...shared } as const
   const replay = anomalies.find(isViolation)?.replay
@@ -176,6 +179,7 @@ function listCaveats(
   const omitted = anomalies.filter((anomaly) => anomaly.verdict === 'skipped' || isGap(anomaly))
   const hasFallenBack = verdict === 'holds' && runner.fallbackReason !== undefined
   return {
+    gaps: verdict === 'holds' ? runner.kind.listGaps?.() : [],
     untested: [
       ...(verdict === 'holds' ? [...listUninterrupted(runner.profile), ...listSharedState(runner.profile), ...listUntriedStarts()] : []),
       ...omitted.map(({ name, reason }) => `${name}: ${reason}`),

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
+import { defineSystem } from './define-system.ts'
 import { runSchedule, type ScheduleRun } from './testing/calls.ts'
 import { connectLock } from './testing/locks.ts'
 
@@ -185,4 +186,14 @@ describe('a schedule on a lock', () => {
     const run = await runSchedule({ ...lock, restart }, 'A acquire, - restart, B acquire')
     expect([run.failure, listEvents(run)]).toEqual([null, events])
   })
+})
+
+it('has a gap if renew returns nothing', async () => {
+  const system = defineSystem({ ...connectLock(), renew: () => {} })
+  const options = { only: 'late-renewal', schedules: 2 }
+  await expect(system.assert(options)).rejects.toThrow(
+    /inconclusive: no violation, but the check has the gap unchecked-renewal.*gap: "renew"/s,
+  )
+  const accepted = await system.check({ ...options, accept: ['unchecked-renewal'] })
+  expect(accepted).toMatchObject({ verdict: 'holds', warnings: [], text: expect.stringContaining('accepted gap: unchecked-renewal') })
 })

@@ -1,4 +1,5 @@
 /** Runs schedules on a lock, and checks mutual exclusion and fencing. */
+import { createGap } from '../../core/gaps.ts'
 import type { Json } from '../../core/json.ts'
 import { clip } from '../../core/text/text.ts'
 import type { HistoryEvent, Value } from '../../properties/index.ts'
@@ -55,9 +56,9 @@ export function createLockKind(spec: UntypedSpec): SystemKind {
     hooks: ['use', 'renew', 'expire', 'expireWaiter', 'restart'],
     controls: lockControls,
     profile,
-    listWarnings: () =>
+    listGaps: () =>
       profile.successes['renew'] === 'undefined'
-        ? ['"renew" returns nothing, so a renewal that wrongly succeeds goes unnoticed; return true if it succeeds.']
+        ? [createGap('unchecked-renewal', { cause: '"renew" returns nothing, so a renewal that wrongly succeeds goes unnoticed.' })]
         : [],
     implies: (stronger, weaker) => stronger === weaker || stronger === 'fencing',
     listAnomalies: () => listLockAnomalies(spec.expire === null),

@@ -1,5 +1,5 @@
 /** Formats the check of a system for a terminal or an assertion. */
-import { labelCaveats, type SharedCheckResult } from '../../core/caveats.ts'
+import { describeOpenGaps, labelCaveats, type SharedCheckResult } from '../../core/caveats.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { clip, renderLines, type Style, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
 import { recordedRun } from '../replay/recorded-run.ts'
@@ -16,7 +16,7 @@ export interface SystemResult extends SharedCheckResult {
   readonly guarantees: readonly string[]
   /**
    * The overall verdict. It is `violated` if a forbidden anomaly was reproduced. Otherwise it is `inconclusive` if one was not run, the
-   * adapter failed, or nothing ran.
+   * adapter failed, nothing ran, or a gap is not accepted.
    */
   readonly verdict: 'holds' | 'violated' | 'inconclusive'
   /** The outcome of each anomaly, or of the trace. */
@@ -42,9 +42,11 @@ export function showSystem(result: Omit<SystemResult, 'text'>, { width, colours 
   })
   // The rows already show the anomalies that were left out.
   const untested = result.untested.filter((text) => !anomalies.some((anomaly) => text.startsWith(`${anomaly.name}: `)))
-  const { verdict, warnings } = result
+  const { verdict, gaps, warnings } = result
   const caveats = labelCaveats(
-    verdict === 'holds' ? { untested, warnings } : { warnings: warnings.filter((text) => text === abandonedReplayWarning) },
+    verdict === 'holds' || gaps.length > 0
+      ? { gaps, untested, warnings }
+      : { warnings: warnings.filter((text) => text === abandonedReplayWarning) },
     'code',
   )
   const lines = [
@@ -93,11 +95,11 @@ export function layOut(label: StyledText, indent: number, text: string, width: n
 }
 
 /** Returns the verdict as a line of text. */
-export function describeOutcome({ verdict, anomalies }: Pick<SystemResult, 'verdict' | 'anomalies'>): string {
+export function describeOutcome({ verdict, anomalies, gaps }: Pick<SystemResult, 'verdict' | 'anomalies' | 'gaps'>): string {
   const violation = anomalies.find(isViolation)
   if (violation !== undefined) return violation.reason
   const schedules = anomalies.reduce((sum, anomaly) => sum + anomaly.schedules, 0)
   if (verdict === 'holds') return `no forbidden anomaly in ${plural(schedules, 'schedule')}`
-  const gaps = anomalies.filter(isGap).length
-  return `inconclusive: ${gaps === 0 ? 'nothing was run' : `${plural(gaps, 'anomaly', 'anomalies')} could not be run`}`
+  const missed = anomalies.filter(isGap).length
+  return `inconclusive: ${missed > 0 ? `${plural(missed, 'anomaly', 'anomalies')} could not be run` : (describeOpenGaps({ gaps }) ?? 'nothing was run')}`
 }

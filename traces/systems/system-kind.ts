@@ -1,4 +1,5 @@
 /** The interface that stores, replica sets and locks implement for `SystemCheck`. */
+import type { Gap } from '../../core/gaps.ts'
 import type { Replay } from '../document/replay.ts'
 import type { SystemExecution } from './execution.ts'
 import type { Control, KnownAnomaly, Observation, ScheduleGenerator, SystemSchedule } from './schedule.ts'
@@ -12,6 +13,7 @@ export interface SystemKind {
   /** The facts that the kind has learned about the system, as JSON data. A replay string restores them. */
   readonly profile?: object
   /** Lists the ways in which the adapter keeps schedules from showing an anomaly, as far as the controls have shown. */
+  listGaps?(): readonly Gap[]
   listWarnings?(): readonly string[]
   implies(stronger: string, weaker: string): boolean
   listAnomalies(): readonly KnownAnomaly[]

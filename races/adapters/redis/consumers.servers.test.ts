@@ -124,9 +124,9 @@ describe.skipIf(redisSkipNote !== '')(`races with queue workers${redisSkipNote}`
       for (let i = 0; i < 3 && !(await redis.get('n')); i++) await sleep(2000)
       await redis.set('seen', String(await redis.get('n')))
     }
-    const result = await search(increment, { poll })
-    expect(result).toMatchObject(passed)
-    expect(result.notes.join()).toContain('poll seems to wait for a job')
+    await expect(search(increment, { poll })).rejects.toThrow(
+      /no violation, but the check has the gap overlapping-calls:poll.*poll seems to wait for a job/s,
+    )
   })
 
   it('runs a job for which a call waits', async () => {

@@ -101,10 +101,9 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
     const { message, replay } = await raceOf(checkRaces(options))
     expect(message).toMatch(/pauses, and key lock:1 expires early.*compare and delete/s)
     await expect(checkRaces({ ...options, replay })).rejects.toThrow('pauses, and key lock:1 expires early')
-    const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
-    onTestFinished(() => warn.mockRestore())
-    await checkRaces({ ...options, calls: { a: work, b: work } })
-    expect(warn).toHaveBeenCalledWith(expect.stringContaining('A call deletes key lock:1 after it has expired'))
+    await expect(checkRaces({ ...options, calls: { a: work, b: work } })).rejects.toThrow(
+      'gap: A call deletes key lock:1 after it has expired',
+    )
   })
 
   it('expires a key from setup between EXISTS and GET, unless maxPause is 0', async () => {
@@ -472,8 +471,8 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
       { setup: () => setup().then(touch), calls: { read } },
       { setup, calls: { read: () => touch().then(read) } },
     ]) {
-      const { warnings } = await checkRaces({ ...options, check: async () => (await redis.get('foreign')) === '1' })
-      expect(warnings).toContain('Keys such as foreign never expired, because the run has not written them; write them in setup.')
+      const { untested } = await checkRaces({ ...options, check: async () => (await redis.get('foreign')) === '1' })
+      expect(untested).toContain('Keys such as foreign never expired, because the run has not written them; write them in setup.')
       expect(await redis.ttl('foreign')).toSatisfy((ttl: number) => ttl > 0 && ttl <= 20)
     }
   })

@@ -50,7 +50,7 @@ export class SideConnections {
   beginRun(run: Run): void {
     this.#run = run
     for (const [key, { advice, hasPassword }] of this.#refusing)
-      if (hasPassword) run.addAssumption(`The search has borrowed the connections to ${key}; ${advice}.`)
+      if (hasPassword) run.addWarning(`The search has borrowed the connections to ${key}; ${advice}.`)
     for (const connection of this.#connections) if (connection.isClosed()) this.#connections.delete(connection)
   }
 

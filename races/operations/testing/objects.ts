@@ -8,10 +8,11 @@ export async function expectRace<App, const Entries>(options: RaceOperationsOpti
   throw error instanceof Error ? error : new Error('no race was found')
 }
 
-/** Returns the sorted names of the findings. A warning rejects, so an empty list is a clean pass. */
+/** Returns the sorted names of the findings. A gap, a warning or an uncovered pair rejects, so an empty list is a clean pass. */
 export async function listFindings<App, const Entries>(options: RaceOperationsOptions<App, Entries>): Promise<string[]> {
   try {
-    await checkRaces({ schedules: 300, failOnWarning: true, ...options })
+    const { summary } = await checkRaces({ schedules: 300, failOnWarning: true, ...options })
+    if (summary.includes('before it had covered every pair')) throw new Error(summary)
     return []
   } catch (error) {
     if (error instanceof RaceError) return error.findings.map(({ name }) => name).sort()
