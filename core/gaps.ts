@@ -156,7 +156,7 @@ const kinds = {
   'always-refused': {
     of: 'Implementations',
     subject: 'ACTION',
-    when: 'the code refuses an action every time, also where the correct design allows it',
+    when: 'the code refuses an action every time, or it has no effect, also where the correct design allows it',
     remedy: 'Correct the setup or the code, so that the action can succeed.',
   },
   'never-compared': {
@@ -181,15 +181,10 @@ const kinds = {
     when: 'nothing that the nodes or clients did could have violated a property',
     remedy: 'Make the calls that the property is about succeed.',
   },
-  'uncontrolled-io': {
-    of: 'Implementations',
-    when: 'a node does work that the simulation can neither order nor time',
-    remedy: 'Replace that work in the test.',
-  },
   'late-messages': {
     of: 'Implementations',
     subject: 'TYPE',
-    when: 'nodes send a type of message only after the faults have ended',
+    when: 'nodes send a type of message only after the faults have ended, in a workload with final reads',
     remedy: 'Lengthen the schedules, or shorten the timer that sends them.',
   },
   'unchecked-renewal': {

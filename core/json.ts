@@ -3,6 +3,7 @@ import { current, isDraft } from 'immer'
 import { type CanonicalKey, createCanonicalKey, isPlainContainer, isSorted } from './canonical-key.ts'
 import { UserError } from './errors.ts'
 
+/** Plain data, as JSON can represent it. */
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json }
 
 /** Returns the data behind an engine proxy, or `undefined` if the value is not one. */
