@@ -4,9 +4,9 @@
  */
 import { describe, expect, it } from 'vitest'
 import { check, type Model, type Variant } from '../../checker/index.ts'
+import { getSearchVerdict } from '../../checker/testing/search-verdict.ts'
 import { memoize } from '../../core/collections.ts'
 import { dynamo, raftClients, replication, transactions } from '../index.ts'
-import { getSearchVerdict } from '../testing/search-verdict.ts'
 import type { Settings } from './settings.ts'
 import { stores } from './stores.ts'
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { check, type Model } from '../../checker/index.ts'
-import { getSearchVerdict } from '../testing/search-verdict.ts'
+import { getSearchVerdict } from '../../checker/testing/search-verdict.ts'
 import { stores } from './stores.ts'
 
 /** Counts the settings by CAP class during a partition: C if linearizable, A if every server still serves, and '' if neither. */

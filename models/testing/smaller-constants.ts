@@ -10,9 +10,9 @@
  */
 import isEqual from 'lodash/isEqual.js'
 import { type CheckOptions, type CheckResult, check, isUserError, type Model, program } from '../../checker/index.ts'
+import { getSearchVerdict } from '../../checker/testing/search-verdict.ts'
 import { workloadNames } from '../transactions/workloads.ts'
 import { sampleClients } from './sample-clients.ts'
-import { getSearchVerdict } from './search-verdict.ts'
 
 type Constants = Readonly<Record<string, number | boolean | string>>
 

@@ -5,12 +5,12 @@
 import { check, type Model, program, type Variant } from '../../checker/index.ts'
 import { sampleValues } from '../../checker/language/constants.ts'
 import { planTable } from '../../checker/table-plan.ts'
+import { getSearchVerdict } from '../../checker/testing/search-verdict.ts'
 import { sortBy, uniqBy } from '../../core/collections.ts'
 import { seeded } from '../../core/random.ts'
 import { effort } from '../../core/testing/effort.ts'
 import { workloadNames } from '../transactions/workloads.ts'
 import { sampleClients } from './sample-clients.ts'
-import { getSearchVerdict } from './search-verdict.ts'
 
 type Constants = NonNullable<Variant['constants']>
 

@@ -1,7 +1,7 @@
 /** Checks each control's isolation level on every small workload. The monitor that decides the level shares no code with the controls. */
 import { expect, it } from 'vitest'
 import { check } from '../../checker/index.ts'
-import { getSearchVerdict } from '../testing/search-verdict.ts'
+import { getSearchVerdict } from '../../checker/testing/search-verdict.ts'
 import { controlNames, guaranteedLevels } from './controls/controls.ts'
 import { transactions } from './transactions.ts'
 import { hasConflict, resolveWorkload } from './workloads.ts'
