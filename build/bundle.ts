@@ -112,7 +112,8 @@ async function bundle(format: 'esm' | 'cjs', entries: readonly string[], prefix:
     plugins: [
       preserveModuleUrls(),
       addNotices(),
-      format === 'cjs' && [assignConstantExports(), compactChunks()],
+      format === 'cjs' && assignConstantExports(),
+      compactChunks(format),
       {
         name: 'locate-vendored',
         // Both module systems use the one copy outside dist/cjs/.
@@ -272,15 +273,18 @@ function assignConstantExports(): Plugin {
 }
 
 /**
- * Shortens a CommonJS chunk without moving any line. It drops annotations, abbreviates the names of imported chunks, and removes the tabs
- * with which the bundler indents. The sources indent with spaces, so their multi-line strings do not change. The bundled models stay as they
- * are, because the explorer shows their source text.
+ * Shortens a chunk without moving any line. It removes the tabs with which the bundler indents; the sources indent with spaces, so their
+ * multi-line strings do not change. In CommonJS, it also drops annotations, and abbreviates the names of imported chunks. The bundled models
+ * stay as they are, because the explorer shows their source text.
  */
-function compactChunks(): Plugin {
+function compactChunks(format: 'esm' | 'cjs'): Plugin {
   return {
     name: 'compact-chunks',
-    renderChunk: (code, { fileName }) =>
-      fileName.startsWith('models/') ? null : code.replace(/^\t+|\/\* @__PURE__ \*\/ /gm, '').replace(/\brequire_c(?=\d+\b)/g, '$$c'),
+    renderChunk: (code, { fileName }) => {
+      if (fileName.startsWith('models/')) return null
+      const unindented = code.replace(/^\t+/gm, '')
+      return format === 'esm' ? unindented : unindented.replaceAll('/* @__PURE__ */ ', '').replace(/\brequire_c(?=\d+\b)/g, '$$c')
+    },
   }
 }
 

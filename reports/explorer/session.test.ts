@@ -68,7 +68,7 @@ const stateAt = (session: ExplorerSession, path: Path): State => session.walker.
 describe('the path and choices routes', () => {
   it('name the acting process by its role, or by number if the model has no roles', async () => {
     const { possible } = (await request(sessionOf(dynamo), 'choices', { path: [0] })) as ChoicesResponse
-    expect([...new Set(possible.map(({ who }) => who))]).toEqual(['client 0', 'client 1'])
+    expect([...new Set(possible.map(({ who }) => who))]).toEqual(['client 0', 'client 1', 'node 0', 'node 1', 'node 2'])
     expect(possible.find(({ who }) => who === 'client 1')?.messages).toEqual(['client 1 to node 0'])
     const { possible: plain } = (await request(sessionOf(election), 'choices', { path: [0] })) as ChoicesResponse
     expect(plain.map(({ who, process }) => [who, process])).toEqual([0, 1, 2].map((node) => [`node ${node}`, node]))

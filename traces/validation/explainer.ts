@@ -30,7 +30,7 @@ export interface Attempt {
 }
 
 /** The outcome of one search. */
-export interface Explanation {
+export interface LogExplanation {
   readonly instance: Program
   readonly lifted: BoundValues
   /** The length of the longest prefix that some path explains. */
@@ -70,7 +70,7 @@ export class Explainer {
   }
 
   /** @throws UserError if an event or a hidden action does not fit the model */
-  *search({ lifted, forbids, maxPairs = Number.POSITIVE_INFINITY }: Attempt): Generator<SearchProgress, Explanation, void> {
+  *search({ lifted, forbids, maxPairs = Number.POSITIVE_INFINITY }: Attempt): Generator<SearchProgress, LogExplanation, void> {
     const { events, limits, options } = this
     const instance = this.instantiate(lifted)
     const constraints = constraintsOf(instance, events, options.where)

@@ -9,7 +9,7 @@
 import { isUserError, type Program } from '../../checker/index.ts'
 import { type ConstantDecls, countElements, initialValues, listRaisableBounds, raiseGenerously } from '../../checker/internal.ts'
 import { constraintsOf, hiddenActions } from './constraints.ts'
-import type { Attempt, BoundValues, Explainer, Explanation } from './explainer.ts'
+import type { Attempt, BoundValues, Explainer, LogExplanation } from './explainer.ts'
 import type { LogEvent } from './log.ts'
 import type { SearchProgress } from './search.ts'
 
@@ -50,7 +50,7 @@ export function liftToNames(explainer: Explainer): BoundValues {
  * Searches, and repeats the search with larger bounds for as long as they explain more events. If larger budgets allow ever more hidden
  * steps that explain nothing, the result has the limit `bounds`.
  */
-export function* searchWithLifting(explainer: Explainer, attempt: Attempt): Generator<SearchProgress, Explanation, void> {
+export function* searchWithLifting(explainer: Explainer, attempt: Attempt): Generator<SearchProgress, LogExplanation, void> {
   let current = yield* explainer.search(attempt)
   while (current.failure !== null && isExhausted(current)) {
     const next = yield* liftOnce(explainer, attempt, current)
@@ -62,12 +62,12 @@ export function* searchWithLifting(explainer: Explainer, attempt: Attempt): Gene
 }
 
 /** Returns a search that explains more than `current`, or else `current` with the limit that kept the trials from deciding. */
-function* liftOnce(explainer: Explainer, attempt: Attempt, current: Explanation): Generator<SearchProgress, Explanation, void> {
+function* liftOnce(explainer: Explainer, attempt: Attempt, current: LogExplanation): Generator<SearchProgress, LogExplanation, void> {
   const { instance, failure } = current
   const maxPairs = trialPairs + trialGrowth * current.pairs
   const count = findLargestCount(failure?.event ?? {})
   let { limit } = current
-  function* tryRaising(names: readonly string[], from: Explanation = current): Generator<SearchProgress, Explanation | null, void> {
+  function* tryRaising(names: readonly string[], from: LogExplanation = current): Generator<SearchProgress, LogExplanation | null, void> {
     const raisable = listLiftable(explainer, from.instance).filter((name) => names.includes(name))
     if (raisable.length === 0 || !(limit === 'bounds' || isExhausted({ limit }))) return null
     const raise = (name: string): number =>
@@ -106,16 +106,16 @@ function listLiftable({ options }: Explainer, { model, constants }: Program): st
 }
 
 /** Returns the sizes that the user did not set, and that are below their maximum. */
-export function listSizes(explainer: Explainer, explanation: Explanation): string[] {
+export function listSizes(explainer: Explainer, explanation: LogExplanation): string[] {
   return listLiftable(explainer, explanation.instance).filter((name) => isSize(explainer, explanation, name))
 }
 
-function isExhausted({ limit }: Pick<Explanation, 'limit'>): boolean {
+function isExhausted({ limit }: Pick<LogExplanation, 'limit'>): boolean {
   return limit === null || limit === 'hidden'
 }
 
 /** A budget of faults adds its actions when it leaves 0, so the comparison starts at 1. */
-function isSize(explainer: Explainer, { instance, lifted }: Explanation, name: string): boolean {
+function isSize(explainer: Explainer, { instance, lifted }: LogExplanation, name: string): boolean {
   const value = Math.max(1, valueOf(instance, name))
   const measure = (at: number): number | null =>
     tryUserCode(() => {

@@ -13,7 +13,7 @@ import { type OptionRules, validateOptions } from '../../core/options.ts'
 import { joinWithAnd } from '../../core/text/quantities.ts'
 import type { TraceDocument } from '../document/format.ts'
 import { noProperty, pathDocument } from '../document/path-document.ts'
-import { Explainer, type Explanation } from './explainer.ts'
+import { Explainer, type LogExplanation } from './explainer.ts'
 import type { Failure } from './failure.ts'
 import { liftToNames, listSizes, searchWithLifting } from './lift-bounds.ts'
 import type { LogEvent } from './log.ts'
@@ -162,7 +162,7 @@ function* explainLog(model: Model, events: readonly LogEvent[], options: Validat
 }
 
 /** Returns the entry of `untested` for a model with a known bug. It tells the author of a scenario whether any property rejects it. */
-function* describeExpectedViolations(explainer: Explainer, explanation: Explanation): Generator<SearchProgress, string, void> {
+function* describeExpectedViolations(explainer: Explainer, explanation: LogExplanation): Generator<SearchProgress, string, void> {
   const { findings, limit } = yield* listFindings(explainer, explanation)
   const violated = joinWithAnd(findings.map(({ property }) => property)) || 'no invariant or step property'
   return `the properties, because a known bug is switched on${limit === null ? `; the path that was found violates ${violated}` : ''}`

@@ -3,7 +3,7 @@
 import type { Finding } from '../../checker/index.ts'
 import { ProgressTimer } from '../../checker/internal.ts'
 import { findingText } from '../document/replay.ts'
-import type { Explainer, Explanation } from './explainer.ts'
+import type { Explainer, LogExplanation } from './explainer.ts'
 import { searchWithLifting } from './lift-bounds.ts'
 import type { LogEvent } from './log.ts'
 import type { SearchProgress } from './search.ts'
@@ -21,20 +21,20 @@ export interface LogViolation {
 
 export interface Judgement {
   /** A path that explains the whole log, without a violation if one was found. */
-  readonly explanation: Explanation
+  readonly explanation: LogExplanation
   readonly violation: LogViolation | null
   /** The limit that left it open whether a path without a violation explains the log. */
-  readonly limit: Explanation['limit']
+  readonly limit: LogExplanation['limit']
 }
 
 /** Checks a path that explains the whole log. If it has a violation, searches for one that has none. */
-export function* judgeExplanation(explainer: Explainer, explanation: Explanation): Generator<SearchProgress, Judgement, void> {
+export function* judgeExplanation(explainer: Explainer, explanation: LogExplanation): Generator<SearchProgress, Judgement, void> {
   const { findings, limit } = yield* listFindings(explainer, explanation)
   const [first] = findings
   if (first === undefined) return { explanation, violation: null, limit }
   const safe = yield* searchWithLifting(explainer, { lifted: explanation.lifted, forbids: () => true })
   if (safe.failure === null) return { explanation: safe, violation: null, limit: null }
-  const conclude = (finding: Finding, { explained: index }: Explanation): Judgement => {
+  const conclude = (finding: Finding, { explained: index }: LogExplanation): Judgement => {
     const event = explainer.events[index] as LogEvent
     const violation = { property: finding.property, message: findingText(finding), index, event, line: event.line ?? null }
     return { explanation, violation, limit: safe.limit }
@@ -50,8 +50,8 @@ export function* judgeExplanation(explainer: Explainer, explanation: Explanation
 /** Returns the first violation of each property on a path, and the limit that ended the check early, if any. */
 export function* listFindings(
   { limits, pairs }: Explainer,
-  explanation: Explanation,
-): Generator<SearchProgress, { readonly findings: readonly Finding[]; readonly limit: Explanation['limit'] }, void> {
+  explanation: LogExplanation,
+): Generator<SearchProgress, { readonly findings: readonly Finding[]; readonly limit: LogExplanation['limit'] }, void> {
   const findings: Finding[] = []
   const timer = new ProgressTimer(limits.clock)
   for (const ofStep of explanation.checkPath()) {
