@@ -236,5 +236,5 @@ it.skipIf(redis === null)('checkRaces does not warn after it has tried every ord
   }
   expect(await checkRaces(options)).toMatchObject({ exhausted: false, warnings: [], untested: [expect.stringContaining('late replies')] })
   expect(printed).toEqual([])
-  await expect(checkRaces({ ...options, schedules: 6 })).rejects.toThrow('raise schedules')
+  expect((await checkRaces({ ...options, schedules: 6 })).untested.join()).toContain('raise schedules')
 })
