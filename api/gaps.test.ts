@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { history, register, sessions, transactions } from '../api/properties.ts'
-import { type CheckOptions, cell, check, checkTable, defineModel, type Model, monitor, processes } from './index.ts'
-import { checkWithResumes } from './testing/memory-journal.ts'
+import { type CheckOptions, cell, check, checkTable, defineModel, type Model, monitor, processes } from '../checker/index.ts'
+import { checkWithResumes } from '../checker/testing/memory-journal.ts'
+import { history, register, sessions, transactions } from './properties.ts'
 
 /** A buyer reserves and pays, unless `typo` is set. A refund needs a budget, and an audit is switched off. */
 const defineShop = (hasWitness = false): Model =>
