@@ -107,7 +107,7 @@ interface ProbeFinding {
   readonly result?: CheckResult
 }
 
-/** What all probes of a check have found. */
+/** The combined results of the probes of a check. */
 export interface ProbeConclusion {
   readonly results: ProbeResults
   readonly caveats: Caveats

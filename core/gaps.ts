@@ -7,7 +7,7 @@
 export interface Gap {
   /** The kind of gap and its subject, if it has one, as in `dead-action:pay`. The option `accept` takes this name. */
   readonly name: string
-  /** What the check has observed, in complete sentences. */
+  /** The cause of the gap, in complete sentences. */
   readonly cause: string
   /** How to close the gap, in complete sentences. */
   readonly remedy: string
@@ -240,7 +240,7 @@ export type GapKindName = keyof typeof kinds
 export const gapKinds: Readonly<Record<GapKindName, GapKind>> = kinds
 
 interface GapDetails extends Pick<Gap, 'cause' | 'options'> {
-  /** What the gap is about. It must not depend on line numbers or counts, since users write it into `accept`. */
+  /** The subject, such as an action. It must not depend on line numbers or counts, since users write it into `accept`. */
   readonly subject?: string
   /** Replaces the remedy of the kind by a more specific one. */
   readonly remedy?: string
