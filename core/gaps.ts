@@ -18,7 +18,7 @@ export interface Gap {
 
 export interface GapKind {
   /** The checks that report it, as the manual groups them. */
-  readonly of: 'Models' | 'TLA+ specifications' | 'Implementations' | 'Races' | 'Clusters'
+  readonly of: 'Models' | 'TLA+ specifications' | 'Implementations' | 'Races' | 'Clusters' | 'Histories'
   /** The placeholder for the subject in its name, if it has one. */
   readonly subject?: string
   /** When it arises, as a clause. */
@@ -192,6 +192,31 @@ const kinds = {
     when: 'the `renew` of a lock in `defineSystem` returns nothing',
     remedy: 'Return true if it succeeds.',
   },
+  'nothing-ran': {
+    of: 'Races',
+    when: 'every call is refused or only acknowledges, and nothing changes',
+    remedy: 'Make setup allow a call to succeed, or give check or observe.',
+  },
+  'not-compared': {
+    of: 'Races',
+    when: 'the calls write data that the search cannot see, or change a number that differs between equal runs',
+    remedy: 'Give check or observe.',
+  },
+  'not-reordered': {
+    of: 'Races',
+    when: 'the calls wait for I/O whose order the search does not control',
+    remedy: 'Wrap its client in controlled().',
+  },
+  'one-connection': {
+    of: 'Races',
+    when: "the calls' transactions queue for one connection, or share a transaction of the test",
+    remedy: 'Give the calls a pool of several connections to a real server.',
+  },
+  'real-clock': {
+    of: 'Races',
+    when: 'the calls depend on the clock of a server, which the search cannot advance',
+    remedy: "Pass the application's time to the server.",
+  },
   'overlapping-calls': {
     of: 'Races',
     subject: 'CALL',
@@ -222,6 +247,11 @@ const kinds = {
     of: 'Races',
     when: 'a run of `operations` fails, but not when it is repeated',
     remedy: 'Create or reset all state in setup.',
+  },
+  'too-few-runs': {
+    of: 'Clusters',
+    when: 'the default time limit ends a check before it has made 100 runs',
+    remedy: 'Raise timeMs, or set runs.',
   },
   'unbound-address': {
     of: 'Clusters',

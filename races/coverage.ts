@@ -3,6 +3,7 @@
 import { inspect, types } from 'node:util'
 import {
   acceptGaps,
+  CaveatLog,
   describeOpenGaps,
   enforceFailOnWarning,
   formatCaveats,
@@ -12,7 +13,7 @@ import {
   summarize,
 } from '../core/caveats.ts'
 import { badOption } from '../core/errors.ts'
-import { describeGap } from '../core/gaps.ts'
+import { describeGap, type Gap } from '../core/gaps.ts'
 import { redact } from '../core/redact.ts'
 import { joinWithAnd, plural } from '../core/text/quantities.ts'
 import { clip } from '../core/text/text.ts'
@@ -47,6 +48,7 @@ export class RunCaveats {
   /** Sentences about the limits of the search's scope that the user may not expect. A pass lists them in `untested`, and prints them. */
   readonly assumptions: Set<string> = new Set()
   readonly warnings: Set<string> = new Set()
+  readonly #gaps: CaveatLog = new CaveatLog()
   readonly uncontrolled: Set<string> = new Set()
   /** Whether only the schedule of the option `replay` runs. */
   protected isReplay: boolean
@@ -85,6 +87,7 @@ export class RunCaveats {
     if (run.callClock.hasDatabase && run.callClock.mockOffsetMs !== undefined)
       this.untested.add("The test has mocked Date, so the application's dates were not in order with those of the database's own clock.")
     for (const assumption of run.assumptions) this.assumptions.add(assumption)
+    for (const gap of run.gaps) this.#gaps.addGap(gap)
     for (const warning of run.warnings) this.warnings.add(warning)
     for (const io of run.uncontrolled) this.uncontrolled.add(io)
     // The user's own functions do not depend on snapshots.
@@ -102,6 +105,11 @@ export class RunCaveats {
       ...(this.uncontrolled.size === 0 ? [] : [`The order of this I/O was not controlled: ${[...this.uncontrolled].join(', ')}.`]),
       ...(unseen.length === 0 ? [] : [`These writes were not compared: ${unseen.join(', ')}; ${remedy}.`]),
     ]
+  }
+
+  /** Returns the gaps that the runs have recorded. */
+  listGaps(): readonly Gap[] {
+    return this.#gaps.list().gaps
   }
 
   listUntested(): string[] {
@@ -206,7 +214,8 @@ export class SearchCoverage extends RunCaveats {
         ].join(' '),
       )
     const isShallow = areCallsAtomic || (hasOnlyHandlers && check === undefined && observe === undefined)
-    const { gaps, ...found } = oracle.listCaveats()
+    const found = oracle.listCaveats()
+    const gaps = [...this.listGaps(), ...found.gaps]
     const isUsed = (entry: string): boolean => this.#guard.usedEntries.has(entry) || gaps.some(({ name }) => name === entry)
     const unusedEntries = this.isReplay ? [] : accept.filter((entry) => !isUsed(entry))
     const warnings = [
