@@ -264,6 +264,48 @@ const kinds = {
     when: '`loseUnsyncedWrites` is set, and a program commits to SQLite without a sync, which the simulation never undoes',
     remedy: 'Set PRAGMA synchronous = FULL.',
   },
+  'no-reads': {
+    of: 'Histories',
+    when: 'reads were tried, and none succeeded',
+    remedy: 'Await the calls, or fix their errors.',
+  },
+  'no-updates': {
+    of: 'Histories',
+    when: 'updates were tried, and none was acknowledged or seen by a read',
+    remedy: 'Await the calls, or fix their errors.',
+  },
+  'never-answered': {
+    of: 'Histories',
+    subject: 'OPERATION',
+    when: 'an operation was called at least 10 times, and never returned a result or a refusal',
+    remedy: 'Fix its errors.',
+  },
+  'mostly-unanswered': {
+    of: 'Histories',
+    when: 'at least 20 calls got no answer, and they make up nine tenths of the calls or of the time; or most calls of a recorder are still pending',
+    remedy: 'Keep the system available for more of the test.',
+  },
+  'unread-updates': {
+    of: 'Histories',
+    when: 'there are at least 20 reads and 20 updates, but no key has both; or the polls of a log end before an acknowledged message',
+    remedy: 'Read what the test writes.',
+  },
+  'unordered-calls': {
+    of: 'Histories',
+    when: 'all calls of a file have one timestamp, or only an `index` orders the calls of a file that is streamed',
+    remedy: 'Record the times with a finer clock.',
+  },
+  'uncompared-replicas': {
+    of: 'Histories',
+    when: 'the level is `eventual`, and no key has two final reads',
+    remedy: 'Read each replica with its own client, or mark those reads as final.',
+  },
+  'unclear-meaning': {
+    of: 'Histories',
+    subject: 'NAME',
+    when: 'a history holds only if its reads of `nil` are skipped, or the puts of a table have versions that no specification checks',
+    remedy: 'State the meaning with --nil, --model or --map.',
+  },
 } as const
 
 export type GapKindName = keyof typeof kinds
