@@ -1,7 +1,13 @@
 import { describe, expect, it } from 'vitest'
+import { describeAccess } from './adapters/http/describe-request.ts'
+import { describeCommand, parseCommand } from './adapters/mongodb/commands.ts'
+import { describeCommands } from './adapters/redis/commands.ts'
+import { describeStatement } from './adapters/sql/describe-statement.ts'
+import { parseSql } from './adapters/sql/statement.ts'
 import { findCause } from './cause.ts'
 import { formatBriefSchedule } from './format-schedule.ts'
-import type { RaceLogEntry } from './scheduler/types.ts'
+import { createRequest, describeError, describeInvocation, describeRowCount, describeStatus } from './scheduler/step-facts.ts'
+import type { RaceLogEntry, StepResult } from './scheduler/types.ts'
 
 /** Parses lines such as `ann: GET n → 1` into steps on a resource. */
 function parseLog(resource: string, lines: readonly string[]): RaceLogEntry[] {
@@ -10,9 +16,30 @@ function parseLog(resource: string, lines: readonly string[]): RaceLogEntry[] {
     const [, call = '', text = '', waits, request, result] = /^(.+?): (.*?)( \(waits\))?(?: to step (\d+))?(?: → (.*))?$/.exec(line) ?? []
     const footprint = text.startsWith('read ') ? { reads: [resource], writes: [] } : { reads: [], writes: [resource] }
     const replyTo = log[Number(request) - 1]
-    log.push({ call, text, footprint, isBlocked: waits !== undefined, ...(result && { result }), ...(replyTo && { replyTo }) })
+    const facts = { ...parseRequest(resource, text), ...(result && parseResult(result)), ...(replyTo && { replyTo }) }
+    log.push({ call, text, footprint, isBlocked: waits !== undefined, ...facts })
   }
   return log
+}
+
+function parseRequest(resource: string, text: string): Pick<RaceLogEntry, 'event' | 'request'> {
+  const [verb = '', ...args] = text.split(' ')
+  const [first = ''] = args
+  if (verb === 'gets') return {}
+  if (verb === 'stops' || verb === 'loses') return { event: { kind: verb === 'stops' ? 'wake' : 'lostReply' } }
+  if (verb === 'key') return { event: { kind: 'earlyExpiry', key: first } }
+  if (resource === 'file/') return { request: createRequest('file', args.slice(-1), verb === 'read') }
+  if (resource === 'mongodb/') return { request: describeCommand(parseCommand({ [/\.(\w+)/.exec(text)?.[1] ?? 'update']: 'users' })) }
+  if (/^(postgres|mysql|sqlite)/.test(resource)) return { request: describeStatement(parseSql(text, 'postgres')) }
+  if (first.startsWith('/')) return { request: describeAccess(verb, first) }
+  if (text.endsWith(')')) return { request: describeInvocation(text.replace(/\(.*/, ''), [], text) }
+  return { request: describeCommands([{ name: verb.toLowerCase(), args, keys: [first] }]) }
+}
+
+function parseResult(result: string): StepResult {
+  if (result.startsWith('error: ')) return describeError(result.slice('error: '.length))
+  if (/^\d+ rows?$/.test(result)) return describeRowCount(Number.parseInt(result, 10))
+  return /^20\d$/.test(result) ? describeStatus(Number(result)) : { result, isEmpty: /^(null|\[\]|0|no match)$/.test(result) }
 }
 
 /** @param serial the steps of `ann` if it runs first, and if it runs after `bob` */

@@ -3,6 +3,8 @@
  *
  * Many steps of two calls use the same table without affecting each other. The serial runs tell them apart: a read depends on another call
  * if its result changes when the two calls swap places. If the serial runs lack the read, the steps must name the same row instead.
+ *
+ * What a step does comes from the members of its entry. Its text and result serve only to measure how similar two steps are.
  */
 import { memoize, sortBy, uniqBy } from '../core/collections.ts'
 import { getOrMake } from '../core/get-or-make.ts'
@@ -10,8 +12,7 @@ import { clip, visible } from '../core/text/text.ts'
 import { clipAtWord, isShortened, listSteps } from './format-schedule.ts'
 import type { SerialOutcome } from './oracle/serial-oracle.ts'
 import { conflicts, type Footprint } from './scheduler/footprint.ts'
-import type { RaceLogEntry } from './scheduler/types.ts'
-import { parseAccess, type StepAccess, splitFunctionName } from './step-access.ts'
+import type { RaceLogEntry, StepRequest } from './scheduler/types.ts'
 
 /** The explanation with which a report starts. */
 export interface RaceCause {
@@ -27,9 +28,9 @@ export interface RaceCause {
 type SerialLog = Pick<SerialOutcome, 'order' | 'log'>
 
 /** A step of the failing schedule. */
-interface Step extends RaceLogEntry, Pick<StepAccess, 'reads' | 'writes'> {
+interface Step extends RaceLogEntry, Pick<StepRequest, 'reads' | 'writes'> {
   readonly entry: RaceLogEntry
-  readonly kind: StepAccess['kind'] | undefined
+  readonly kind: StepRequest['kind'] | undefined
   /** The step's number in the report, from 1. */
   readonly at: number
   /** The number of the step from which other calls see its change. It is `undefined` if the step has changed nothing. */
@@ -77,14 +78,6 @@ const maxErrorWidth: number = 160
 const maxSubjectWidth: number = 60
 /** The number of tables, keys or files whose conflicts a report shows. */
 const maxRelatedConflicts: number = 4
-/** The results with which each kind of write reports that it has changed nothing. */
-const unchangedResults: Readonly<Record<StepAccess['kind'], RegExp>> = {
-  table: /^error: |^(0( rows)?|\d+ matched, 0 modified|no match|\[\]|null)$/,
-  key: /^\w*error: |^null$/i,
-  file: /^error: /,
-  url: /^[^2]/,
-  function: /^error: /,
-}
 
 /**
  * Returns the cause of a race, or `undefined` if the schedule does not show one.
@@ -102,16 +95,16 @@ export function findCause(
 ): RaceCause | undefined {
   const entries = listSteps(log)
   const steps = entries.map((entry, i): Step => {
-    const { kind, reads = [], writes = [] } = parseAccess(entry) ?? {}
+    const { kind, reads = [], writes = [] } = entry.request ?? {}
     return {
       ...entry,
       entry,
       kind,
       // A write that finds no row has only read the table.
-      reads: entry.result === '0 rows' ? [...reads, ...writes] : reads,
+      reads: entry.rowCount === 0 ? [...reads, ...writes] : reads,
       writes,
       at: i + 1,
-      committedAt: kind && writes.length > 0 ? findCommit(entries, i, kind) : undefined,
+      committedAt: writes.length > 0 ? findCommit(entries, i) : undefined,
     }
   })
   const ranked = rankConflicts(steps, serial, differing, differingCalls)
@@ -141,37 +134,37 @@ export function findCause(
 
 /** Returns the step that a database has aborted to end a deadlock. */
 export function findDeadlockVictim<T extends RaceLogEntry>(log: readonly T[]): T | undefined {
-  return log.find(({ result = '' }) => /^error: .*\bdeadlock (detected|found)/is.test(result))
+  return log.find(({ error = '' }) => /\bdeadlock (detected|found)/i.test(error))
 }
 
 /** Returns `Step.committedAt` for the write at an index. */
-function findCommit(entries: readonly RaceLogEntry[], index: number, kind: StepAccess['kind']): number | undefined {
+function findCommit(entries: readonly RaceLogEntry[], index: number): number | undefined {
   const write = entries[index] as RaceLogEntry
   const selectOwn = (part: readonly RaceLogEntry[]): RaceLogEntry[] =>
     part.filter(({ call, connection = write.connection }) => call === write.call && connection === write.connection)
   const [earlier, later] = [selectOwn(entries.slice(0, index + 1)), selectOwn(entries.slice(index + 1))]
-  const done = write.isBlocked ? later.find(({ text }) => text === 'stops waiting') : write
-  // MongoDB does not count an upserted document as modified.
-  const isUpserted = write.text.startsWith('inserts into ') && done?.result?.startsWith('1 ')
-  if (done === undefined || (!isUpserted && unchangedResults[kind].test(done.result ?? ''))) return undefined
-  if (done.result === '0' && /^(\w*(NX|DEL|REM|EXPIRE)|SADD|UNLINK) /.test(write.text)) return undefined
-  const isBegin = ({ text }: RaceLogEntry): boolean => /^(begin|start ?transaction)\b/i.test(text)
-  const isEnd = ({ text }: RaceLogEntry): boolean => /^(commit|end|abort|rollback(?! to))(transaction)?\b/i.test(text)
-  const isInTransaction = kind === 'table' && earlier.findLastIndex(isBegin) > earlier.findLastIndex(isEnd)
-  const end = isInTransaction ? later.find(isEnd) : (later.find(({ partOf, text }) => partOf === write && /^commits /.test(text)) ?? done)
-  if (end === undefined || (isInTransaction && /^(rollback|abort)/i.test(end.text)) || end.result?.startsWith('error: ')) return undefined
+  const { kind } = write.request ?? {}
+  const done = write.isBlocked ? later.find(isWake) : write
+  if (done === undefined || done.error !== undefined || (done.isEmpty && kind !== 'function')) return undefined
+  if (kind === 'url' && Math.floor((done.status ?? 0) / 100) !== 2) return undefined
+  const isEnd = ({ request }: RaceLogEntry): boolean => request?.control === 'commit' || request?.control === 'rollback'
+  const isInTransaction = kind === 'table' && earlier.findLast(({ request }) => request?.control)?.request?.control === 'begin'
+  const end = isInTransaction ? later.find(isEnd) : (later.find((entry) => entry.partOf === write && isEnd(entry)) ?? done)
+  if (end === undefined || end.request?.control === 'rollback' || end.error !== undefined) return undefined
   return entries.indexOf(end) + 1
+}
+
+function isWake({ event }: RaceLogEntry): boolean {
+  return event?.kind === 'wake'
 }
 
 function explainDeadlock(steps: readonly Step[]): StatedCause | undefined {
   const victim = findDeadlockVictim(steps)
   // The abort releases the other calls, whose steps can precede the victim's error.
-  const end = victim && steps.findLast(({ at, text }) => at <= victim.at && text !== 'stops waiting')
+  const end = victim && steps.findLast((step) => step.at <= victim.at && !isWake(step))
   const prefix = steps.slice(0, end?.at)
   const waits = prefix.filter(
-    (step) =>
-      (step.isBlocked || step === victim) &&
-      !prefix.slice(step.at).some(({ call, text }) => call === step.call && text === 'stops waiting'),
+    (step) => (step.isBlocked || step === victim) && !prefix.slice(step.at).some((later) => later.call === step.call && isWake(later)),
   )
   if (waits.length < 2) return undefined
   const clauses = waits.map(({ call, at }) => `${call} waited for a lock at step ${at}`)
@@ -179,20 +172,18 @@ function explainDeadlock(steps: readonly Step[]): StatedCause | undefined {
 }
 
 function explainFault(steps: readonly Step[]): StatedCause | undefined {
-  for (const { call, text, at, replyTo } of steps) {
-    if (text.startsWith('crashes before ')) {
+  for (const { call, event, at, replyTo } of steps) {
+    if (event?.kind === 'crash') {
       const write = steps.findLast((step) => step.call === call && (step.committedAt ?? at) < at)
       return write && [`${describeStep(write)}, and crashed at step ${at}`, write.at, at]
     }
-    if (text === 'loses the reply') {
+    if (event?.kind === 'lostReply') {
       const request = steps.find(({ entry }) => entry === replyTo)
       return request && [`${describeStep(request)}, and lost the reply at step ${at}`, request.at, at]
     }
-    const [, missing] = /^reads that from a replica .*? before (.*)/s.exec(text) ?? []
-    if (missing === undefined) continue
+    if (event?.kind !== 'replicaLag') continue
     const read = steps[at - 2] as Step
-    // The replica lacks this commit and all later ones. If several have its text, only the last is certain.
-    const since = steps.findLast((step) => step.at < at && step.footprint !== undefined && missing.endsWith(step.text))?.at ?? at
+    const since = steps.find(({ entry }) => entry === event.commit)?.at ?? at
     const write = steps.find(({ writes, committedAt = at }) => committedAt >= since && committedAt < at && findShared(writes, read.reads))
     if (write)
       return [
@@ -206,9 +197,10 @@ function explainFault(steps: readonly Step[]): StatedCause | undefined {
 
 /** Explains a race by the early expiry of a key, if a call that has used the key was still running. */
 function explainExpiry(steps: readonly Step[]): StatedCause | undefined {
-  for (const { text, at } of steps) {
-    const [, key] = /\bkey (\S+).* expires early \(/.exec(text) ?? []
-    const use = key && steps.findLast((step) => step.at < at && (step.committedAt ? step.writes : step.reads).includes(key))
+  for (const { event, at } of steps) {
+    if (event?.kind !== 'earlyExpiry') continue
+    const { key } = event
+    const use = steps.findLast((step) => step.at < at && (step.committedAt ? step.writes : step.reads).includes(key))
     if (use && listLaterSteps(steps, use.call, at).length > 0)
       return [`${describeStep(use, key)}, and it expired early at step ${at}`, use.at, at]
   }
@@ -218,10 +210,10 @@ function explainExpiry(steps: readonly Step[]): StatedCause | undefined {
 /** Explains the failure of a call by a serialization error, if that is the last error that the call has received. */
 function explainAbort(steps: readonly Step[], failures: ReadonlyMap<string, string>): StatedCause | undefined {
   for (const [call, failure] of failures) {
-    const step = steps.findLast((one) => one.call === call && one.result?.startsWith('error: '))
-    const error = step?.result?.slice('error: '.length) ?? ''
+    const step = steps.findLast((one) => one.call === call && one.error !== undefined)
+    const error = step?.error ?? ''
     if (step === undefined || !serializationError.test(error)) continue
-    const subject = /^commit/i.test(step.text) ? 'commit' : 'transaction'
+    const subject = step.request?.control === 'commit' ? 'commit' : 'transaction'
     return [`${call} ${failure} after its ${subject} failed at step ${step.at} with "${clipAtWord(error, maxErrorWidth)}"`, step.at]
   }
   return undefined
@@ -272,9 +264,9 @@ function listResumptions(steps: readonly Step[]): Step[] {
 
 /** Explains a race by a write that a server rejects only in this schedule, as for a duplicate key, after a write of another call. */
 function explainCollision(steps: readonly Step[], serial: readonly SerialLog[]): StatedCause | undefined {
-  const isError = (entry: RaceLogEntry | undefined): boolean => /^\w*error: /i.test(entry?.result ?? '')
+  const isError = (entry: RaceLogEntry | undefined): boolean => entry?.error !== undefined
   for (const step of steps) {
-    const end = step.isBlocked ? listLaterSteps(steps, step.call, step.at).find(({ text }) => text === 'stops waiting') : step
+    const end = step.isBlocked ? listLaterSteps(steps, step.call, step.at).find(isWake) : step
     if (end === undefined || !isError(end) || step.writes.length === 0) continue
     if (serial.some(({ log }) => isError(findCounterpart(steps, step, log)))) continue
     const earlier = steps.filter(({ committedAt = end.at }) => committedAt < end.at)
@@ -296,6 +288,7 @@ function explainIndirectRead(
   differing: readonly string[],
   differingCalls: readonly string[],
 ): StatedCause | undefined {
+  const entries = steps.map(({ entry }) => entry)
   const operations = steps.filter(({ footprint, kind }) => footprint !== undefined && kind !== 'function')
   const rankWrite = memoize((write: Step): number => {
     const texts = new Set(serial.map(({ log }) => maskTimes(findCounterpart(steps, write, log)?.text ?? '')))
@@ -307,14 +300,7 @@ function explainIndirectRead(
       if (!differingCalls.includes(read.call) && !mayAffectLaterSteps(steps, read, rival, serial)) return []
       const writes = operations.filter(({ call, footprint }) => call === rival && footprint?.writes.length)
       if (writes.some((write) => findSubject(read, write))) return []
-      const commit = (write: Step): number =>
-        (write.kind &&
-          findCommit(
-            steps.map(({ entry }) => entry),
-            write.at - 1,
-            write.kind,
-          )) ??
-        write.at
+      const commit = (write: Step): number => (write.kind && findCommit(entries, write.at - 1)) ?? write.at
       return writes
         .filter((write) => conflicts(read.footprint as Footprint, write.footprint as Footprint) && rankWrite(write) > 0)
         .filter((write) => commit(write) > read.at && listLaterSteps(steps, read.call, write.at).length > 0)
@@ -412,10 +398,7 @@ function classifyRead(
   if (!isConfirmed) {
     // A status does not show the data, and a lock or a marker is absent both before and after its owner's call.
     const isInconclusive =
-      dependency === undefined ||
-      read.kind === 'url' ||
-      read.result === undefined ||
-      /^(null|\[\]|0|error: ENOENT.*)$/.test(read.result ?? '')
+      dependency === undefined || read.kind === 'url' || read.result === undefined || (read.isEmpty && read.rowCount === undefined)
     const isPolling = later.find(({ kind }) => kind !== undefined)?.text === read.text
     if (!isInconclusive || isPolling || !isSameRow(read, write)) return undefined
     if (read.kind === 'function' && (read.writes.length > 0 || !isSetter(write))) return undefined
@@ -480,7 +463,7 @@ function mayAffectLaterSteps(steps: readonly Step[], read: Step, rival: string, 
   const formatRest = (log: readonly RaceLogEntry[], from: RaceLogEntry): string =>
     log
       .slice(log.indexOf(from) + 1)
-      .flatMap(({ call, text, replyTo }) => (call !== read.call || replyTo !== undefined || text === 'stops waiting' ? [] : text))
+      .flatMap((entry) => (entry.call !== read.call || entry.replyTo !== undefined || isWake(entry) ? [] : entry.text))
       .join('\n')
   const dependencies = compareSwappedOrders(steps, read, rival, serial, formatRest)
   const isAbridged = formatRest(steps, read).includes('…')
@@ -551,17 +534,17 @@ function measureAffinity(step: Step, write: Step): number {
   const count = (some: readonly string[], others: readonly string[]): number => new Set(some.filter((one) => others.includes(one))).size
   const values = 2 * count(listValues(step.text), listValues(write.text))
   if (step.kind === 'function')
-    return values + 3 * (count(splitFunctionName(step.text), splitFunctionName(write.text)) + Number(isSetter(write)))
+    return values + 3 * (count(step.request?.nameWords ?? [], write.request?.nameWords ?? []) + Number(isSetter(write)))
   if (step.kind !== 'table') return 0
   return 100 * Number(isSameRow(step, write)) + values + count(step.result?.match(/\w+/g) ?? [], write.text.match(/\w+/g) ?? [])
 }
 
-function isInsert({ text }: Step): boolean {
-  return /^(\S+\.)?insert\b(?! or replace|.*\bupdate\b)/i.test(text)
+function isInsert({ request }: Step): boolean {
+  return request?.isInsert === true
 }
 
-function isSetter({ text }: Step): boolean {
-  return splitFunctionName(text).some((word) => /^(set|put|save|write|update|insert|create|add|delete|remove)$/.test(word))
+function isSetter({ request }: Step): boolean {
+  return (request?.nameWords ?? []).some((word) => /^(set|put|save|write|update|insert|create|add|delete|remove)$/.test(word))
 }
 
 function listValues(text: string): string[] {

@@ -3,7 +3,6 @@ import { sortBy, uniqBy } from '../core/collections.ts'
 import { plural } from '../core/text/quantities.ts'
 import { clip, visible } from '../core/text/text.ts'
 import type { RaceLogEntry } from './scheduler/types.ts'
-import { parseAccess } from './step-access.ts'
 
 const maxWidths = { whole: { text: 300, result: 300 }, brief: { text: 160, result: 80 } }
 /** The size of a schedule that fits on a screen beside the outcomes. */
@@ -31,7 +30,7 @@ export function formatBriefSchedule(log: readonly RaceLogEntry[], cause: readonl
   const steps = listSteps(log)
   const shown = selectSteps(steps, cause, differing)
   const lines = steps.flatMap((entry) =>
-    shown.has(entry) ? [formatStep({ ...entry, text: shortenSql(entry.text) }, steps, maxWidths.brief, steps.indexOf(entry))] : [],
+    shown.has(entry) ? [formatStep({ ...entry, text: shortenText(entry) }, steps, maxWidths.brief, steps.indexOf(entry))] : [],
   )
   const omitted = steps.length - shown.size
   return omitted === 0 ? lines : [...lines, `      and ${plural(omitted, 'other step')}; the option html saves all of them`]
@@ -57,7 +56,7 @@ export function selectSteps(
 
 /** Lists the entries that reports number. A start is worth a line only if something else happens before the call's first operation. */
 export function listSteps(log: readonly RaceLogEntry[]): RaceLogEntry[] {
-  return log.filter(({ text, call }, i) => text !== 'starts' || log[i + 1]?.call !== call)
+  return log.filter(({ event, call }, i) => event?.kind !== 'start' || event.isWithinTick || log[i + 1]?.call !== call)
 }
 
 function formatStep(
@@ -66,13 +65,13 @@ function formatStep(
   widths: Readonly<Record<'text' | 'result', number>>,
   index: number = steps.indexOf(entry),
 ): string {
-  const { call, text, result, location } = entry
+  const { call, text, result, error, location } = entry
   const parts = [
     clip(text, widths.text),
     ...listRemarks(steps, index),
     ...(result === undefined
       ? []
-      : [`→ ${result.startsWith('error: ') ? clipAtWord(result, maxWidths.whole.result) : clip(result, widths.result)}`]),
+      : [`→ ${error !== undefined ? clipAtWord(result, maxWidths.whole.result) : clip(result, widths.result)}`]),
     ...(location === undefined ? [] : [` at ${location}`]),
   ]
   const width = Math.max(...steps.map((step) => step.call.length))
@@ -96,19 +95,20 @@ export function listRemarks(steps: readonly RaceLogEntry[], index: number): stri
 }
 
 /** Returns whether a step is a fault, an error or a wait for a lock. */
-function isDisruption({ text, result = '', isBlocked = false }: RaceLogEntry): boolean {
-  return isBlocked || result.startsWith('error: ') || /^(crashes|loses)\b| expires early\b/.test(text)
+function isDisruption({ event, error, isBlocked = false }: RaceLogEntry): boolean {
+  return isBlocked || error !== undefined || event?.kind === 'crash' || event?.kind === 'lostReply' || event?.kind === 'earlyExpiry'
 }
 
-function listSubjects(entry: RaceLogEntry): string[] {
-  const { reads = [], writes = [] } = parseAccess(entry) ?? {}
-  return [...reads, ...writes].map((name) => name.replace(/\(.*/s, '').toLowerCase())
+function listSubjects({ request }: RaceLogEntry): string[] {
+  if (request?.nameWords !== undefined) return [request.nameWords.join('')]
+  return [...(request?.reads ?? []), ...(request?.writes ?? [])].map((name) => name.toLowerCase())
 }
 
 /**
  * Abbreviates a SQL statement for a report. The columns and joins that an ORM lists would push the table and the condition off the line.
  */
-export function shortenSql(text: string): string {
+export function shortenText({ text, request }: RaceLogEntry): string {
+  if (request?.kind !== 'table' && request?.kind !== 'function') return text
   return text
     .replace(/\b(select(?: distinct)?) (?:(?!\bfrom\b).){60,}(?= from\b)/gi, '$1 …')
     .replace(/ (?:left|inner) join (?:(?!\bwhere\b).){60,}(?= where\b)/gi, ' …')

@@ -6,6 +6,7 @@ import { currentCall, rawContext } from '../scheduler/context.ts'
 import { refuseIfFenced } from '../scheduler/fence.ts'
 import { everything } from '../scheduler/footprint.ts'
 import { scheduleOperation } from '../scheduler/operation.ts'
+import { describeInvocation, describeValue } from '../scheduler/step-facts.ts'
 
 /** The options of `controlled` and `fallible`. */
 export interface ControlledOptions<Args extends unknown[]> {
@@ -39,7 +40,6 @@ export function controlled<This, Args extends unknown[], Result>(
     const call = currentCall()
     if (call === undefined) return refuseIfFenced() ?? send()
     const text = (): string => `${name}(${args.map(formatValue).join(', ')})`
-    const describe = (result: unknown): string => (result === undefined ? '' : formatValue(result))
     const sendEffect = async (): Promise<Awaited<Result>> => {
       const sent = { payload: copyValue(args.map(omitSignal)), idempotencyKey: options.idempotencyKey?.(...args)?.toString() }
       const result = await send()
@@ -48,7 +48,8 @@ export function controlled<This, Args extends unknown[], Result>(
     }
     return scheduleOperation(call, {
       text,
-      describe,
+      request: (shown) => describeInvocation(name, args, shown),
+      describe: (result) => (result === undefined ? {} : describeValue(result)),
       send: options.effect ? sendEffect : send,
       footprint: () => everything,
       isInProcess: true,

@@ -10,6 +10,7 @@
  * | another function that returns a promise | only the reply, because the promise is known only after the call |
  * | any other function | none |
  */
+
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { EventEmitter } from 'node:events'
 import { types } from 'node:util'
@@ -20,6 +21,7 @@ import { rawContext } from '../scheduler/context.ts'
 import { everything } from '../scheduler/footprint.ts'
 import { scheduleOperation } from '../scheduler/operation.ts'
 import type { Run } from '../scheduler/run.ts'
+import { describeValue } from '../scheduler/step-facts.ts'
 import { hasMethods } from './plain-data.ts'
 
 /** A dependency whose methods return promises. */
@@ -242,7 +244,7 @@ export class DependencyWrapper {
       describe: (value) => {
         const shown = isObject(value) && value === invocation.owner ? '' : formatOperand(value)
         label = shown === '' ? `${text} done` : `${text} → ${shown}`
-        return shown
+        return shown === '' ? {} : describeValue(value, shown)
       },
     })
     return this.#exposeResult(result, invocation)

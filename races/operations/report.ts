@@ -178,9 +178,7 @@ function suggestRemedy({ name, symptom, execution: { scenario } }: LocatedFindin
 /** Returns the steps from the start of the clients to the suffix, followed by an empty line. */
 function formatSteps({ execution }: LocatedFinding): string[] {
   const steps = listSteps(splitLog(execution).log)
-  const timers = steps.map(({ call, text, location }) =>
-    text.startsWith('timer of ') ? `${call} ${text.split(',')[0]} ${location}` : undefined,
-  )
+  const timers = steps.map(({ call, event, location }) => (event?.kind === 'timer' ? `${call} ${event.delayMs} ${location}` : undefined))
   const isRepeat = (index: number): boolean => timers[index] !== undefined && timers[index] === timers[index - 1]
   // The ticks of an interval that have no steps between them get one line.
   const lines = formatSchedule(steps).flatMap((line, index) => {

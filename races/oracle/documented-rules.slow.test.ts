@@ -183,7 +183,7 @@ describe('refusals', () => {
       text: () => 'insert',
       footprint: () => ({ reads: [], writes: ['orders/'] }),
       send: () => Promise.reject(new Error('duplicate key value violates unique constraint "orders_pkey"')),
-      describe: String,
+      describe: (value) => ({ result: String(value) }),
     })
   const mark = { results: { conflict: (result: unknown) => result === 'busy' } }
   testRules([

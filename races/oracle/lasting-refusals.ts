@@ -51,7 +51,7 @@ export function describeRefusedResult(
   const status = listStatuses(value).find((code) => code >= 400)
   if (status !== undefined) return `status ${status}`
   // A call may discard its response.
-  if (log.some((entry) => entry.result === '429' && /^(response to )?[A-Z]+ \S*\//.test(entry.text))) return 'status 429'
+  if (log.some((entry) => entry.status === 429)) return 'status 429'
   // The digits of a message may count down.
   if (isError) return `the error "${visible(clip(thrownText(value), 120)).replace(/\d{4,}|\d+(?= ?(ms|s|sec|min))/g, '…')}"`
   if (isConflict) return 'a busy reply'

@@ -81,10 +81,11 @@ class HandoverStrategy implements SchedulingStrategy {
 
   choose(steps: readonly StepChoice[]): number {
     const run = this.#run as ManagedRun
-    const { lock, ttlMs, holder, successor } = this.#unlock
+    const { lock, key, ttlMs, holder, successor } = this.#unlock
     const leases = leasesOf(run)
     if (this.#phase === 'holder' && leases.hasAcquired(lock, holder.index) && this.#stepsUntilPause-- === 0) {
-      run.record(holder, `pauses, and ${lock} expires early (its time to live is ${formatCount(ttlMs)} ms)`)
+      const text = `pauses, and ${lock} expires early (its time to live is ${formatCount(ttlMs)} ms)`
+      run.record(holder, text, undefined, { kind: 'earlyExpiry', key })
       // A sleeping holder must wake while the successor still has the lock.
       run.advanceToNextTimer()
       run.suspendFor(ttlMs + 1)

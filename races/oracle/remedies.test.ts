@@ -1,4 +1,6 @@
 import { expect, it } from 'vitest'
+import { describeStatement } from '../adapters/sql/describe-statement.ts'
+import { parseSql } from '../adapters/sql/statement.ts'
 import type { RaceExecution } from '../executor.ts'
 import type { AnyRaceOptions } from '../options.ts'
 import { explainRetries, suggestConflict, suggestIgnoringResults } from './remedies.ts'
@@ -44,7 +46,10 @@ it.each<[string, { kind?: string; value?: unknown; isNew?: boolean; isExhausted?
   ["only the server's clock", { sql: 'set updated = now()' }, []],
   ['only an interval', { sql: "set until = $1 + interval '1 min'" }, []],
 ])('explains retries with %s', (_, { kind = 'crash', value = 'busy', isNew = false, isExhausted = false, sql = '' }, expected) => {
-  const run = { fault: { kind, call: { name: 'pay', outcome: { value } } }, log: [{ text: 'starts' }, { text: sql }] }
+  const run = {
+    fault: { kind, call: { name: 'pay', outcome: { value } } },
+    log: [{}, { request: describeStatement(parseSql(sql, 'postgres')) }],
+  }
   const execution = { run, hasExhaustedRetries: isExhausted } as unknown as RaceExecution
   expect(explainRetries(execution, isNew)).toEqual(expected.map((part) => expect.stringContaining(part)))
 })

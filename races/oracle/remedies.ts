@@ -21,8 +21,8 @@ export function explainRetries({ run, hasExhaustedRetries }: RaceExecution, isRe
   const { fault, log } = run
   if (fault?.kind !== 'crash' && fault?.kind !== 'lostReply') return []
   const result = fault.call.outcome?.value
-  const usesServerClock = log.some(({ text }) => /\b(now\(|current_timestamp|clock_timestamp|utc_timestamp)/i.test(text))
-  const hasInterval = log.some(({ text }) => /interval\b/i.test(text))
+  const usesServerClock = log.some(({ request }) => request?.readsServerClock)
+  const hasInterval = log.some(({ request }) => request?.hasInterval)
   const notes: string[] = []
   if (hasExhaustedRetries) notes.push(`${fault.call.name} still fails after 59 minutes. If it waits for a longer lease, raise maxPause.`)
   else if (isResultNew && !hasStatus(result, 200)) notes.push(suggestConflict(fault.call.name, result))

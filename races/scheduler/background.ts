@@ -23,7 +23,6 @@ export const backgroundLimits = {
 
 /** The number of quiet rounds that a round counts for if all its results are empty. A single one could be a lookup within a job. */
 const emptyRoundWeight = backgroundLimits.quietRounds / 2
-const emptyResult = /^(\[\]|0 rows|null)$/
 /** Matches clock readings, which are new in every round. */
 const times = /\d\d:\d\d:[\d.]+|\b\d{10,}\b/g
 
@@ -105,13 +104,13 @@ export class BackgroundRounds {
 
   /** Returns the number of quiet rounds that a round with these lines counts for, which is 0 if it has found work. */
   #weigh(entries: readonly RaceLogEntry[]): number {
-    const operations = entries.filter(({ text, replyTo }) => replyTo === undefined && !text.startsWith('timer of '))
+    const operations = entries.filter(({ event, replyTo }) => replyTo === undefined && event?.kind !== 'timer')
     const results = operations.flatMap(({ result }) => result ?? [])
     // The text of a poll often has a fresh token, so it counts only if nothing else tells the rounds apart.
     const summary = String(results.length > 0 ? results : operations.map(({ text }) => text)).replace(times, '')
     const isNew = !this.#seen.has(summary)
     this.#seen.add(summary)
-    if (results.length > 0 && results.every((result) => emptyResult.test(result))) return emptyRoundWeight
+    if (results.length > 0 && operations.every(({ result, isEmpty }) => result === undefined || isEmpty)) return emptyRoundWeight
     return isNew && operations.length > 0 ? 0 : 1
   }
 }

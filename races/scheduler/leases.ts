@@ -6,6 +6,8 @@ import type { Run, RunCall } from './run.ts'
 export interface LateUnlock {
   /** The lock as reports name it, such as `key lock:1`. */
   readonly lock: string
+  /** The name of the lock in the requests of the log. */
+  readonly key: string
   readonly ttlMs: number
   readonly holder: RunCall
   readonly successor: RunCall
@@ -34,9 +36,9 @@ export class RunLeases {
   }
 
   /** Records that a call has deleted a lock, or would have if the lock still existed. */
-  release(lock: string, call: RunCall, ttlMs: number): void {
+  release(lock: string, call: RunCall, ttlMs: number, key: string = lock): void {
     const successor = this.#holders.get(lock)?.get(call)
-    if (successor !== undefined) this.lateUnlock ??= { lock, ttlMs, holder: call, successor }
+    if (successor !== undefined) this.lateUnlock ??= { lock, key, ttlMs, holder: call, successor }
     this.#holders.get(lock)?.delete(call)
   }
 

@@ -5,17 +5,20 @@ import { InjectedFault } from './faults.ts'
 import { countRefusal, createEndedError } from './fence.ts'
 import type { Footprint } from './footprint.ts'
 import type { LockMonitor, RunCall, ServerOperation } from './run.ts'
-import type { RaceLogEntry } from './types.ts'
+import { describeError } from './step-facts.ts'
+import type { RaceLogEntry, StepRequest, StepResult } from './types.ts'
 
 export interface OperationSpec<T> {
   /** Returns the request as the report shows it. Called when the operation is sent. */
   readonly text: () => string
+  /** Returns what the request with this text asks for. */
+  readonly request?: (text: string) => StepRequest | undefined
   /** Called before every choice at which the operation is enabled, so it may depend on the current state, such as an open transaction. */
   readonly footprint: () => Footprint
   /** Performs the request. It runs outside the call, so its timers and I/O are real. */
   readonly send: (control: OperationControl) => Promise<T>
-  /** Returns the result as the report shows it, or an empty string. */
-  readonly describe: (result: T) => string
+  /** Returns what the log says about the result, which may be nothing. */
+  readonly describe: (result: T) => StepResult
   /** Operations on one connection are sent one at a time, and their replies keep their order. */
   readonly connection?: object
   /**
@@ -47,7 +50,7 @@ export interface OperationControl {
   /** The object that `LockMonitor.areAllBlocked` receives for this operation. */
   readonly operation: ServerOperation
   /** Splits the operation: resolves in a further step, before which other steps can run. The connection stays occupied. */
-  pause(text: string, footprint: () => Footprint): Promise<void>
+  pause(text: string, footprint: () => Footprint, request?: StepRequest): Promise<void>
 }
 
 /**
@@ -79,9 +82,10 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
     async function perform(): Promise<void> {
       const text = spec.text()
       run.markReached(call, isInProcess ? 'other' : 'server')
-      if (!spec.isRelease && run.injectFault(call, 'crash', text)) run.record(call, `crashes before ${text}`, location)
+      if (!spec.isRelease && run.injectFault(call, 'crash', text)) run.record(call, `crashes before ${text}`, location, { kind: 'crash' })
       // The operations with which a crashed attempt unwinds are not part of the reported schedule.
       const first: RaceLogEntry = call.hasCrashed ? { call: call.name, text } : run.record(call, text, location)
+      first.request = spec.request?.(text)
       if (run.settings.locate !== undefined) first.footprint = spec.footprint()
       const operation = { call, connection, locks, entry: first }
       let pauses = 0
@@ -89,14 +93,15 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
       /** Returns the log entry that takes the operation's next result. */
       const resume = (): RaceLogEntry => {
         run.io.setInFlight(operation, false)
-        if (operation.entry.isBlocked) operation.entry = Object.assign(run.record(call, 'stops waiting'), { call: first.call })
+        if (operation.entry.isBlocked)
+          operation.entry = Object.assign(run.record(call, 'stops waiting', undefined, { kind: 'wake' }), { call: first.call })
         return operation.entry
       }
-      const pause: OperationControl['pause'] = (text, footprint) =>
+      const pause: OperationControl['pause'] = (text, footprint, request) =>
         new Promise((proceed) => {
           resume()
           const fire = (): void => {
-            operation.entry = Object.assign(run.record(call, text, location), { partOf: first })
+            operation.entry = Object.assign(run.record(call, text, location), { partOf: first, request })
             if (run.settings.locate !== undefined) operation.entry.footprint = footprint()
             run.io.setInFlight(operation, true)
             proceed()
@@ -120,13 +125,12 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
         (value) => [() => resolve(value), spec.describe(value)] as const,
         (error: unknown) => {
           if (!isInProcess) run.addServerError(thrownText(error))
-          return [() => reject(error), `error: ${thrownText(error)}`] as const
+          return [() => reject(error), { ...describeError(thrownText(error)), isEmpty: Object(error).code === 'ENOENT' }] as const
         },
       )
       isPending = false
       if (connection !== undefined) run.setBusy(connection, false)
-      const entry = resume()
-      if (result !== '') entry.result = result
+      const entry = Object.assign(resume(), result)
       // The run has given up on this call. Let its cleanup code run.
       if (run.phase !== 'running') return settle()
       const canLoseReply = run.mayInject('lostReply') && !spec.isRelease && spec.canLoseReply?.() !== false

@@ -48,7 +48,7 @@ export class RunLoop {
     const run = this.#run
     for (const other of run.queue.listCallsUnderWay()) if (other !== call) run.overlappedCalls.add(other.name)
     run.runningCall = call
-    run.record(call, describeStart('starts', offset))
+    run.record(call, describeStart('starts', offset), undefined, { kind: 'start', isWithinTick: offset !== undefined })
     const finish = (isError: boolean) => (value: unknown) => {
       // After the run, adapters make stuck calls fail, so that they release their connections. Those calls still count as stuck.
       if (run.phase === 'running') call.outcome = { isError, value }

@@ -98,7 +98,7 @@ class RaceTimer extends VirtualTimer {
       repeats: this.#repeats,
       footprint: () => everything,
       fire: () => {
-        run.record(this.#call, `timer of ${delayMs} ms fires, at ${run.nowMs} ms`, this.#location)
+        run.record(this.#call, `timer of ${delayMs} ms fires, at ${run.nowMs} ms`, this.#location, { kind: 'timer', delayMs })
         fire()
       },
     })

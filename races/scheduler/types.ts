@@ -112,13 +112,56 @@ export interface OutgoingEffect {
   }>
 }
 
-/** One line of a run's report. */
-export interface RaceLogEntry {
+/** What an operation asks for. Unlike a footprint, it names only the data itself, and no locks, related tables or whole servers. */
+export interface StepRequest {
+  readonly kind: 'table' | 'key' | 'file' | 'url' | 'function'
+  readonly reads: readonly string[]
+  /** The data that the operation tries to change. */
+  readonly writes: readonly string[]
+  /** The last thing that the operation does to a transaction. */
+  readonly control?: 'begin' | 'commit' | 'rollback' | undefined
+  /** Whether the operation only adds rows. */
+  readonly isInsert?: boolean
+  /** Whether a SQL statement has the clause `SKIP LOCKED`. */
+  readonly skipsLocked?: boolean
+  /** Whether a SQL statement calls a function such as `now()`. */
+  readonly readsServerClock?: boolean
+  /** Whether a SQL statement has an `INTERVAL`. */
+  readonly hasInterval?: boolean
+  /** The lowercase words in the name of a function. */
+  readonly nameWords?: readonly string[]
+}
+
+/** How an operation has ended. All members are absent until it has. */
+export interface StepResult {
+  /** The result as reports show it. */
+  result?: string
+  /** The message of the error with which the operation has failed. */
+  error?: string
+  /** The number of rows that a SQL statement has affected, if it returns none. */
+  rowCount?: number
+  /** The status of an HTTP response. */
+  status?: number
+  /** Whether the operation has found nothing to return or to change. */
+  isEmpty?: boolean
+}
+
+/** Something other than an operation that happens in a run. `wake` ends a wait for a lock, and has the result of the operation. */
+export type StepEvent =
+  | { readonly kind: 'wake' | 'crash' | 'lostReply' }
+  | { readonly kind: 'start'; readonly isWithinTick: boolean }
+  | { readonly kind: 'timer'; readonly delayMs: number }
+  | { readonly kind: 'earlyExpiry'; readonly key: string }
+  /** The preceding query reads from a replica that lacks the step `commit`, and all later ones. */
+  | { readonly kind: 'replicaLag'; readonly commit: RaceLogEntry }
+
+/** One line of a run's report. `text` and `result` are for people and contain the application's data, so decisions read the other members. */
+export interface RaceLogEntry extends StepResult {
   /** The name of the call. */
   readonly call: string
   readonly text: string
-  /** The operation's result, once it is known. */
-  result?: string
+  readonly event?: StepEvent
+  request?: StepRequest | undefined
   /** Whether the server reported that the operation waits for a lock. */
   isBlocked?: boolean
   /** The line of the operation that this line answers, if it is a late reply. */

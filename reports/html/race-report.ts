@@ -1,7 +1,7 @@
 /** Builds the report for a race from the parts of its message: the cause, the difference in the outcome, and the steps. */
 import { stripVTControlCharacters } from 'node:util'
 import { visible } from '../../core/text/text.ts'
-import { listRemarks, listSteps, selectSteps, shortenSql } from '../../races/format-schedule.ts'
+import { listRemarks, listSteps, selectSteps, shortenText } from '../../races/format-schedule.ts'
 import type { RaceTimeline } from '../../races/report.ts'
 import type { RaceLogEntry } from '../../races/scheduler/types.ts'
 import type { DrawnRace, DrawnRaceStep, ReportDocument } from './document.ts'
@@ -56,7 +56,7 @@ function drawSteps(log: readonly RaceLogEntry[], cause: RaceTimeline['cause'], d
   return steps.map((entry, index) => ({
     call: visible(entry.call),
     text: visible(entry.text),
-    brief: visible(shortenSql(entry.text)),
+    brief: visible(shortenText(entry)),
     remark: listRemarks(steps, index).join(' '),
     result: visible(entry.result ?? ''),
     location: visible(entry.location ?? ''),

@@ -137,9 +137,9 @@ export class SystemExecution {
 
   /** The commands of the calls and faults, in the order in which the servers performed them. */
   get commands(): readonly SystemCommand[] {
-    return this.#run.log.slice(0, this.#logLength).flatMap(({ call: client, text, result, location }, index) => {
+    return this.#run.log.slice(0, this.#logLength).flatMap(({ call: client, text, event, result, location }, index) => {
       const step = this.#log.findLastIndex(({ logLength }) => logLength <= index)
-      if (step < 0 || text.startsWith('timer of ')) return []
+      if (step < 0 || event?.kind === 'timer') return []
       return [{ step, client, text: redact(result === undefined ? text : `${text} → ${result}`), ...(location && { location }) }]
     })
   }

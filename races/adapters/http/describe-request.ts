@@ -1,6 +1,18 @@
+import { createRequest } from '../../scheduler/step-facts.ts'
+import type { StepRequest } from '../../scheduler/types.ts'
+
 /** Returns the method and path of a request. The query and the user part of a URL are left out, because they may hold credentials. */
 export function describeRequest(method: string, target: string): string {
-  return `${method.toUpperCase()} ${target.replace(/^\w+:\/\/[^/?#]*|[?#].*$/g, '') || '/'}`
+  return `${method.toUpperCase()} ${extractPath(target)}`
+}
+
+/** Returns the resource that a request reads or writes, for the log. */
+export function describeAccess(method: string, target: string): StepRequest {
+  return createRequest('url', [redactTokens(extractPath(target))], /^(get|head|options)$/i.test(method))
+}
+
+function extractPath(target: string): string {
+  return target.replace(/^\w+:\/\/[^/?#]*|[?#].*$/g, '') || '/'
 }
 
 /** Matches a path segment that is safe to print: a word, a short number, or a name such as `v2` or `sendMessage`. */

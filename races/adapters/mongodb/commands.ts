@@ -1,5 +1,8 @@
 /** Classifies and formats MongoDB commands. */
+
 import { formatValue } from '../../../core/text/format-value.ts'
+import { createRequest, describeError, describeValue } from '../../scheduler/step-facts.ts'
+import type { StepRequest, StepResult } from '../../scheduler/types.ts'
 import { type MongoDocument, pick, pickAll } from './messages.ts'
 
 export interface Namespace {
@@ -125,13 +128,32 @@ export function formatCommand({ name, body, kind }: MongoCommand): string {
   return body['startTransaction'] ? `startTransaction; ${text}` : text
 }
 
-export function formatReply(reply: MongoDocument): string {
+/** Returns what a command asks for, for the log. */
+export function describeCommand({ name, body, kind }: MongoCommand): StepRequest {
+  const collection = body[name === 'getMore' ? 'collection' : name]
+  const isRead = !/^(insert|update|delete|findAndModify|drop)$/i.test(name)
+  const end = name === 'commitTransaction' ? 'commit' : 'rollback'
+  return {
+    ...createRequest('table', typeof collection === 'string' && kind !== 'unknown' ? [collection] : [], isRead),
+    control: kind === 'end' ? end : body['startTransaction'] ? 'begin' : undefined,
+    isInsert: name === 'insert',
+  }
+}
+
+export function describeReply(reply: MongoDocument): StepResult {
   const error = findError(reply)
-  if (error !== undefined) return `error: ${error['errmsg']}`
-  if ('nModified' in reply) return `${reply['n']} matched, ${reply['nModified']} modified`
+  if (error !== undefined) return describeError(String(error['errmsg']))
+  // An upserted document does not count as modified.
+  if ('nModified' in reply)
+    return {
+      result: `${reply['n']} matched, ${reply['nModified']} modified`,
+      isEmpty: Number(reply['nModified']) === 0 && !reply['upserted'],
+    }
   const results = [pick(reply, 'cursor', 'firstBatch'), pick(reply, 'cursor', 'nextBatch'), reply['value'], reply['values'], reply['n']]
   const result = results.find((value) => value !== undefined)
-  return result === undefined ? '' : formatDocuments(result)
+  if (result === undefined) return {}
+  const described = describeValue(result, formatDocuments(result))
+  return pick(reply, 'lastErrorObject', 'upserted') === undefined ? described : { ...described, isEmpty: false }
 }
 
 /** Returns the first error of a reply, with its `code` and `errmsg`. */

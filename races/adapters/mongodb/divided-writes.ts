@@ -5,16 +5,18 @@
  * The server cannot be paused there. So the adapter does the reading itself, and repeats it in the next step. If the result has changed, it
  * sends a command that writes what the first result implies.
  */
+
 import { isDeepStrictEqual } from 'node:util'
-import { copyEnvelope, formatCommand, formatReply, omitDriverFields, parseCommand } from './commands.ts'
+import type { StepResult } from '../../scheduler/types.ts'
+import { copyEnvelope, describeReply, formatCommand, omitDriverFields, parseCommand } from './commands.ts'
 import { decodeMessage, encodeMessage, expectsReply, type MongoDocument, pick, pickAll, replaceBody, runCommand } from './messages.ts'
 import type { MongoRequest } from './transactions.ts'
 
 export interface WriteSteps {
   /** Performs a message within the current step, and resolves to the reply. */
   perform(message: Buffer): Promise<Buffer>
-  /** Ends the current step with a result for the report, and resolves in the next step. */
-  pause(result: string, nextText: string): Promise<void>
+  /** Ends the current step with a result for the log, and resolves in the next step. */
+  pause(result: StepResult, nextText: string): Promise<void>
   /** Records that other commands could get between parts of the write that ran as one step. `what` is a noun phrase. */
   reportUndivided(what: string): void
 }
@@ -72,7 +74,7 @@ class DividedWrite {
       const message = replaceBody(bytes, { ...body, [field]: part, stmtIds })
       const previous = replies.at(-1)
       if (previous !== undefined)
-        await this.#steps.pause(formatReply(previous), `continues with ${formatCommand(parseCommand(decodeMessage(message)))}`)
+        await this.#steps.pause(describeReply(previous), `continues with ${formatCommand(parseCommand(decodeMessage(message)))}`)
       const replyBytes = await (part.length === 1 ? this.performStatement(message) : this.#steps.perform(message))
       const reply = decodeMessage(replyBytes)
       if (reply['ok'] === 0) return replyBytes
@@ -91,7 +93,7 @@ class DividedWrite {
     const isMissing = async (): Promise<boolean> =>
       (await this.#read({ find: collection, filter: query, collation, let: body['let'], limit: 1, singleBatch: true }))?.length === 0
     if (!upsert || !(await isMissing()) || (await this.#hasUniqueIndex(query as MongoDocument))) return this.#steps.perform(message)
-    await this.#steps.pause('no match', `inserts into ${collection}, since its upsert found no match`)
+    await this.#steps.pause({ result: 'no match', isEmpty: true }, `inserts into ${collection}, since its upsert found no match`)
     if (await isMissing()) return this.#steps.perform(message)
     // This filter selects nothing, and gives the new document the same fields.
     const filter = { $and: [query, { _id: { $exists: false } }] }
@@ -109,7 +111,7 @@ class DividedWrite {
       this.reportUndivided()
       return this.#steps.perform(bytes)
     }
-    await this.#steps.pause('', `writes the output of its aggregation to ${command.writes[0]?.collection}`)
+    await this.#steps.pause({}, `writes the output of its aggregation to ${command.writes[0]?.collection}`)
     if (isDeepStrictEqual(await this.#read(query), output)) return this.#steps.perform(bytes)
     const stages = [{ $documents: { $literal: output } }, pipeline.at(-1)]
     return this.#steps.perform(replaceBody(bytes, { ...body, aggregate: 1, hint: undefined, pipeline: stages }))

@@ -12,7 +12,17 @@ import type { LockMonitor, Run, RunCall, ServerOperation } from '../../scheduler
 import type { AdapterEnvironment, IdTracking } from '../adapter.ts'
 import type { Wire, WireHandler, WireProtocol, WireRequest } from '../wire/protocol.ts'
 import { ChangedDocuments } from './changed-documents.ts'
-import { canTear, copyEnvelope, findError, formatCommand, formatReply, isTailing, type MongoCommand, parseCommand } from './commands.ts'
+import {
+  canTear,
+  copyEnvelope,
+  describeCommand,
+  describeReply,
+  findError,
+  formatCommand,
+  isTailing,
+  type MongoCommand,
+  parseCommand,
+} from './commands.ts'
 import { performInSteps } from './divided-writes.ts'
 import {
   decodeMessage,
@@ -174,8 +184,8 @@ class MongoProtocol implements WireProtocol, LockMonitor {
           )
         },
         pause: (result, nextText) => {
-          if (result !== '') operation.entry.result = result
-          return pause(nextText, footprint)
+          Object.assign(operation.entry, result)
+          return pause(nextText, footprint, describeCommand(command))
         },
       })
     this.#checkForView(call.run, request)
@@ -183,9 +193,10 @@ class MongoProtocol implements WireProtocol, LockMonitor {
     return scheduleOperation(call, {
       readsRealClock: true,
       text: () => formatCommand(command),
+      request: () => describeCommand(command),
       footprint,
       send,
-      describe: (reply) => (reply.length === 0 ? '' : formatReply(decodeMessage(reply))),
+      describe: (reply) => (reply.length === 0 ? {} : describeReply(decodeMessage(reply))),
       locks: this,
       isRelease: command.name === 'abortTransaction',
       canLoseReply: () => expectsReply(bytes) && this.#transactions.find(command) === undefined,

@@ -2,6 +2,8 @@
 
 import { isUtf8 } from 'node:buffer'
 import { redact } from '../../../core/redact.ts'
+import { describeError, describeValue } from '../../scheduler/step-facts.ts'
+import type { StepRequest, StepResult } from '../../scheduler/types.ts'
 
 export type RedisArgument = string | Buffer
 
@@ -148,14 +150,37 @@ const maxArgumentLength = 80
 /** Formats a command for reports, without passwords. */
 export function formatRequest({ name, args }: RedisRequest): string {
   if (/^(auth|hello|acl|config|migrate)$/.test(name)) return name.toUpperCase()
-  const words = args.map((arg) => {
-    const whole = decodeBytes(arg)
-    // A secret is not recognized once it has been cut or has lost its line breaks.
-    const text = (whole.length > maxArgumentLength ? redact(whole) : whole).replace(/\s+/g, ' ').trim()
-    const short = text.length > maxArgumentLength ? `${text.slice(0, maxArgumentLength)}…` : text
-    return short === '' || short.includes(' ') ? `"${short}"` : short
-  })
-  return [name.toUpperCase(), ...words].join(' ')
+  return [name.toUpperCase(), ...args.map(formatArgument)].join(' ')
+}
+
+function formatArgument(arg: RedisArgument): string {
+  const whole = decodeBytes(arg)
+  // A secret is not recognized once it has been cut or has lost its line breaks.
+  const text = (whole.length > maxArgumentLength ? redact(whole) : whole).replace(/\s+/g, ' ').trim()
+  const short = text.length > maxArgumentLength ? `${text.slice(0, maxArgumentLength)}…` : text
+  return short === '' || short.includes(' ') ? `"${short}"` : short
+}
+
+/** Returns the name of a key in the log. */
+export function nameKey(key: string): string {
+  return formatArgument(keyBytes(key))
+}
+
+/** Returns the keys that the commands of a step name, for the log. What a script does with its keys is unknown. */
+export function describeCommands(requests: readonly RedisRequest[]): StepRequest {
+  const listKeys = (isRead: boolean): string[] =>
+    requests.flatMap((one) => (isScript(one) || isPublish(one) || isReadOnlyCommand(one) !== isRead ? [] : one.keys.map(nameKey)))
+  return { kind: 'key', reads: listKeys(true), writes: listKeys(false) }
+}
+
+/** Describes the reply to a command, for the log. */
+export function describeReply({ name }: RedisRequest, reply: unknown): StepResult {
+  if (reply instanceof Error) return describeError(reply.message)
+  const value = decodeReply(reply)
+  if (value === 'OK') return { result: value }
+  // For other commands, such as DECR, 0 is a new value.
+  const countsKeys = readOnly.has(name) || conditionalWriters.has(name) || /^(del|unlink|p?expire(at)?)$/.test(name)
+  return value === 0 ? { result: '0', isEmpty: countsKeys } : describeValue(value)
 }
 
 /** Converts the buffers in a reply to strings. */

@@ -1,16 +1,18 @@
 /** Performs the commands of one of the application's connections, as operations of a run or directly. */
-import { formatValue } from '../../../core/text/format-value.ts'
+
 import type { SearchCancellation } from '../../scheduler/cancellation.ts'
 import { createEndedError } from '../../scheduler/fence.ts'
 import { everything, type Footprint } from '../../scheduler/footprint.ts'
 import { type OperationControl, scheduleOperation } from '../../scheduler/operation.ts'
 import type { PendingStep, Run, RunCall, ServerOperation } from '../../scheduler/run.ts'
+import type { StepResult } from '../../scheduler/types.ts'
 import { recordConnectionUse } from '../shared-connections.ts'
 import { type BlockedCommand, type BlockedCommands, createAttempt } from './blocked-commands.ts'
 import {
   canAccessAnyKey,
   changesAllKeys,
-  decodeReply,
+  describeCommands,
+  describeReply,
   encodeKey,
   findTimeout,
   formatRequest,
@@ -19,6 +21,7 @@ import {
   isRelease,
   isScript,
   listWrittenKeys,
+  nameKey,
   type RedisRequest,
   usesIdleTime,
   usesRealClock,
@@ -63,16 +66,13 @@ export class ScheduledRedisConnection {
    */
   schedule(call: RunCall, keyspace: RunKeyspace, requests: readonly RedisRequest[]): Promise<unknown[]> {
     const format = (step: readonly RedisRequest[]): string => step.map((request) => this.#format(request)).join('; ')
-    const describe = (replies: unknown[]): string => {
-      const reply = decodeReply(replies.at(-1))
-      return replies.at(-1) instanceof Error || reply === 'OK' ? String(reply) : formatValue(reply)
-    }
+    const describe = (replies: unknown[]): StepResult => describeReply(requests[replies.length - 1] as RedisRequest, replies.at(-1))
     const send = async ({ operation, pause }: OperationControl): Promise<unknown[]> => {
       const replies: unknown[] = []
       for (const step of splitIntoSteps(requests)) {
         if (replies.length > 0) {
-          operation.entry.result = describe(replies)
-          await pause(format(step), () => this.#computeFootprint(keyspace, step))
+          Object.assign(operation.entry, describe(replies))
+          await pause(format(step), () => this.#computeFootprint(keyspace, step), describeCommands(step))
         }
         replies.push(...(await this.#shared.cancellation.track(this.#performStep(operation, keyspace, step))))
       }
@@ -81,6 +81,7 @@ export class ScheduledRedisConnection {
     const first = (): RedisRequest[] => splitIntoSteps(requests)[0] as RedisRequest[]
     return scheduleOperation(call, {
       text: () => format(first()),
+      request: () => describeCommands(first()),
       footprint: () => this.#computeFootprint(keyspace, first()),
       send,
       describe,
@@ -226,7 +227,7 @@ export class ScheduledRedisConnection {
     await keyspace.expireDueKeys()
     for (const key of keys.keys()) {
       const text = await keyspace.offerEarlyExpiry(key, call)
-      if (text !== null) run.recordBefore(operation.entry, call, text)
+      if (text !== null) run.recordBefore(operation.entry, call, text, { kind: 'earlyExpiry', key: nameKey(key.name) })
     }
     await Promise.all([...keys].map(([key, isWritten]) => isWritten && keyspace.saveInitialValue(key)))
     const database = this.findDatabase()

@@ -132,7 +132,7 @@ class IoredisPatch {
           return close()
         // Without the scheduler, the earlier commands would already have been written.
         const text = (): string => 'disconnects'
-        void scheduleOperation(call, { text, footprint: () => everything, send, describe: () => '', connection, isRelease: true })
+        void scheduleOperation(call, { text, footprint: () => everything, send, describe: () => ({}), connection, isRelease: true })
       }
     })
   }

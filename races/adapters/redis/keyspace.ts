@@ -15,7 +15,7 @@ import { createEndedError } from '../../scheduler/fence.ts'
 import { leasesOf } from '../../scheduler/leases.ts'
 import type { Run, RunCall } from '../../scheduler/run.ts'
 import { expiredValue } from '../adapter.ts'
-import { isConditionalCreate, keyBytes, type RedisRequest } from './commands.ts'
+import { isConditionalCreate, keyBytes, nameKey, type RedisRequest } from './commands.ts'
 import type { RedisDatabase } from './database.ts'
 import { parseKeyContent } from './key-values.ts'
 import { type KeyAccess, maxDeadlineMs, type RedisClock, readsTime, unparkScript } from './scripts.ts'
@@ -222,7 +222,7 @@ export class RunKeyspace {
       if (mayAcquire && !before[i] && after[i]) leases.acquire(formatKey(key), call)
       // A command that a transaction has only queued may never run.
       const isDeleted = !after[i] && (before[i] || (isPlainDelete && String(result) !== 'QUEUED'))
-      if (isDeleted && key.ttl !== undefined) leases.release(formatKey(key), call, key.ttl.ms)
+      if (isDeleted && key.ttl !== undefined) leases.release(formatKey(key), call, key.ttl.ms, nameKey(key.name))
     }
     return result
   }

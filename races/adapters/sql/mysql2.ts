@@ -1,13 +1,14 @@
 /** Controls `mysql2`, and so the query builders and ORMs that use it. Every request passes through a connection's command queue. */
+
 import type { EventEmitter } from 'node:events'
 import net from 'node:net'
 import { getOrMake } from '../../../core/get-or-make.ts'
-import { formatValue } from '../../../core/text/format-value.ts'
-import { plural } from '../../../core/text/quantities.ts'
 import { listCallerFiles } from '../../../runtime/caller-files.ts'
 import type { Patches } from '../../../runtime/patches.ts'
 import { runOutside } from '../../scheduler/context.ts'
 import type { RunCall } from '../../scheduler/run.ts'
+import { describeRowCount, describeValue } from '../../scheduler/step-facts.ts'
+import type { StepResult } from '../../scheduler/types.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import type { SideConnection, SqlClient } from './database.ts'
 import { bindToCaller, findSqlScheduler, type SqlScheduler } from './sql-scheduler.ts'
@@ -276,8 +277,8 @@ function listRows(result: unknown): object[][] {
   return [Array.isArray(result) ? result : []]
 }
 
-function describe([result]: unknown[]): string {
-  if (Array.isArray(result)) return formatValue(result)
+function describe([result]: unknown[]): StepResult {
+  if (Array.isArray(result)) return describeValue(result)
   const { affectedRows = 0, info = '' } = (result ?? {}) as { affectedRows?: number; info?: string }
-  return affectedRows > 0 || info !== '' ? plural(affectedRows, 'row') : ''
+  return affectedRows > 0 || info !== '' ? describeRowCount(affectedRows) : {}
 }

@@ -1,10 +1,11 @@
 /** Controls `pg`, and so the query builders and ORMs that use it. */
+
 import type { EventEmitter } from 'node:events'
 import { getOrMake } from '../../../core/get-or-make.ts'
-import { formatValue } from '../../../core/text/format-value.ts'
-import { plural } from '../../../core/text/quantities.ts'
 import type { Patches } from '../../../runtime/patches.ts'
 import { runOutside } from '../../scheduler/context.ts'
+import { describeRowCount, describeValue } from '../../scheduler/step-facts.ts'
+import type { StepResult } from '../../scheduler/types.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import type { SideConnection, SqlClient } from './database.ts'
 import { fillParameters, findPostgresParser } from './postgres-values.ts'
@@ -88,7 +89,7 @@ function patchClient({ Client }: PgModule, patches: Patches, scheduler: SqlSched
         const send = async (): Promise<void> => void query.call(this, config, values, callback)
         if (call === undefined) return barrier?.then(send) === undefined ? query.call(this, config, values, callback) : config
         call.run.addUnknownIo(/^\s*copy\b/i.test(sql) ? 'a PostgreSQL COPY stream' : 'a PostgreSQL cursor or stream')
-        scheduler.submit(call, client, { sql: sql || 'fetch', text, send, describe: () => '', isStream: true }).catch(() => {})
+        scheduler.submit(call, client, { sql: sql || 'fetch', text, send, describe: () => ({}), isStream: true }).catch(() => {})
         return config
       }
       // The application may reuse its arguments before the statement is sent.
@@ -139,7 +140,7 @@ function patchClient({ Client }: PgModule, patches: Patches, scheduler: SqlSched
       const call = scheduler.findCaller()
       const send = async (): Promise<void> => void (await end.call(this))
       if (call === undefined) return deliver(scheduler.cancellation.barrier?.then(send) ?? runOutside(send), callback)
-      const ended = scheduler.submit(call, wrap(this), { sql: null, text: () => 'disconnects', send, describe: () => '' })
+      const ended = scheduler.submit(call, wrap(this), { sql: null, text: () => 'disconnects', send, describe: () => ({}) })
       return deliver(ended.catch(send), callback)
     }
   })
@@ -259,7 +260,7 @@ async function ask(client: PgClient, query: PgClient['query'], text: string): Pr
   return [await sendQuery(client, query, config)].flat().map(({ rows }) => rows)
 }
 
-function describe(results: PgResult | PgResult[]): string {
+function describe(results: PgResult | PgResult[]): StepResult {
   const { fields, rows, rowCount } = [results].flat().at(-1) as PgResult
-  return fields?.length > 0 ? formatValue(rows) : rowCount === null ? '' : plural(rowCount, 'row')
+  return fields?.length > 0 ? describeValue(rows) : rowCount === null ? {} : describeRowCount(rowCount)
 }

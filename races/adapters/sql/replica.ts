@@ -2,16 +2,19 @@
  * Makes the read-only connections to a database act as one replica that can lag, without a second server. Before each commit, a further
  * connection exports a snapshot, which a later read can import. Like a real replica, this one never goes back to an earlier state.
  */
+
 import { thrownText } from '../../../core/errors.ts'
 import type { RunCall } from '../../scheduler/run.ts'
+import type { RaceLogEntry } from '../../scheduler/types.ts'
 import type { ConnectionState } from './connection-state.ts'
 import type { SideConnection, SqlClient } from './database.ts'
 import type { ParsedSql, SqlDialectName } from './statement.ts'
 
 interface ReplicaState {
   readonly snapshot: string
-  /** A description of the first commit that this state of the replica lacks. */
-  readonly nextCommit: string
+  /** The first commit that this state of the replica lacks, and its description. */
+  readonly commit: RaceLogEntry
+  readonly commitText: string
 }
 
 interface ReplicaLag {
@@ -42,8 +45,8 @@ export class LaggingReplica {
     this.#dialect = dialect
   }
 
-  /** Keeps the current state. Call it before a statement that commits. */
-  async noteCommit(call: RunCall, client: SqlClient, text: string): Promise<void> {
+  /** Keeps the current state. Call it before the step `commit`, which commits the statement `text`. */
+  async noteCommit(call: RunCall, client: SqlClient, text: string, commit: RaceLogEntry): Promise<void> {
     if (this.#dialect !== 'postgres' || !call.run.mayInject('replicaLag')) return
     try {
       const keeper = this.#idle.pop() ?? (await this.#openKeeper(client))
@@ -51,7 +54,7 @@ export class LaggingReplica {
         unknown,
         [{ snapshot: string }],
       ]
-      this.#states.push({ snapshot, nextCommit: `${call.name}'s ${text}` })
+      this.#states.push({ snapshot, commit, commitText: `${call.name}'s ${text}` })
     } catch (error) {
       this.#obstacle = thrownText(error)
     }
@@ -73,7 +76,8 @@ export class LaggingReplica {
     if (this.#lag === undefined) return false
     const { state, queries } = this.#lag
     queries.add(query)
-    run.record(call, `reads that from a replica that is still at the state before ${state.nextCommit}`)
+    const line = `reads that from a replica that is still at the state before ${state.commitText}`
+    run.record(call, line, undefined, { kind: 'replicaLag', commit: state.commit })
     if (!client.isInTransaction()) await session.control('begin')
     await client.query(`set transaction isolation level repeatable read; set transaction snapshot '${state.snapshot}'`)
     return true

@@ -110,7 +110,8 @@ function listTargets(tokens: readonly string[], spellings: readonly string[]): T
   return tokens.flatMap((token, i) => {
     // Elsewhere, these words are functions or parts of clauses, as in `FOR UPDATE` and `ON DELETE`.
     if (!/^(insert|update|delete|replace|merge)$/.test(token) || !/^[;()]$/.test(tokens[i - 1] ?? ';')) return []
-    let at = i + 1
+    // SQLite names its handling of conflicts first, as in `INSERT OR IGNORE`.
+    let at = i + (tokens[i + 1] === 'or' ? 3 : 1)
     while (/^(into|from|only|ignore|quick|delayed|(low|high)_priority)$/.test(tokens[at] ?? '')) at++
     const [first = '', dot, second = ''] = spellings.slice(at, at + 3)
     // MySQL's `DELETE alias FROM table` names no table first.

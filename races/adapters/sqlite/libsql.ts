@@ -2,13 +2,14 @@
  * Schedules the local client of `@libsql/client`. Its statements run synchronously, so none can wait for the lock of another call: it
  * fails with `SQLITE_BUSY`, as it does in production.
  */
+
 import { pathToFileURL } from 'node:url'
 import { getOrMake } from '../../../core/get-or-make.ts'
-import { formatValue } from '../../../core/text/format-value.ts'
-import { plural } from '../../../core/text/quantities.ts'
 import { currentCall } from '../../scheduler/context.ts'
 import { refuseIfFenced } from '../../scheduler/fence.ts'
 import type { RunCall } from '../../scheduler/run.ts'
+import { describeRowCount, describeValue } from '../../scheduler/step-facts.ts'
+import type { StepResult } from '../../scheduler/types.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import { recordStatement } from '../test-transaction.ts'
 import type { ChangedTables, SqliteConnection, SqliteRow } from './changed-tables.ts'
@@ -98,7 +99,7 @@ function describeCall(name: string, [first, second]: readonly unknown[]): { read
   }
 }
 
-function describe(results: unknown): string {
+function describe(results: unknown): StepResult {
   const { columns, rows, rowsAffected } = Object([results].flat().at(-1)) as LibsqlResult
-  return columns === undefined ? '' : columns.length > 0 ? formatValue(rows) : plural(rowsAffected, 'row')
+  return columns === undefined ? {} : columns.length > 0 ? describeValue(rows) : describeRowCount(rowsAffected)
 }

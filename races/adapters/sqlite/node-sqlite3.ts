@@ -1,9 +1,10 @@
 /** Schedules the package `sqlite3`, and so the SQLite dialects of Knex, Sequelize and TypeORM. */
+
 import { type EventEmitter, once } from 'node:events'
-import { formatValue } from '../../../core/text/format-value.ts'
-import { plural } from '../../../core/text/quantities.ts'
 import { currentCall, rawContext, runOutside } from '../../scheduler/context.ts'
 import { refuseIfFenced } from '../../scheduler/fence.ts'
+import { describeRowCount, describeValue } from '../../scheduler/step-facts.ts'
+import type { StepResult } from '../../scheduler/types.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import type { ChangedTables, SqliteConnection, SqliteRow } from './changed-tables.ts'
 import { SqliteLockWaits } from './lock-waits.ts'
@@ -170,6 +171,6 @@ function takeCallback(args: unknown[]): Callback | undefined {
   return typeof args.at(-1) === 'function' ? (args.pop() as Callback) : undefined
 }
 
-function describe({ results, counts: { changes } }: Sqlite3Reply): string {
-  return results.length > 0 ? formatValue(results[0]) : changes === undefined ? '' : plural(changes, 'row')
+function describe({ results, counts: { changes } }: Sqlite3Reply): StepResult {
+  return results.length > 0 ? describeValue(results[0]) : changes === undefined ? {} : describeRowCount(changes)
 }

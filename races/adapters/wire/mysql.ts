@@ -1,7 +1,9 @@
 /** Turns the requests of any MariaDB or MySQL client into statements for the SQL scheduler. */
+
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { formatValue } from '../../../core/text/format-value.ts'
-import { plural } from '../../../core/text/quantities.ts'
+import { describeRowCount, describeValue } from '../../scheduler/step-facts.ts'
+import type { StepResult } from '../../scheduler/types.ts'
 import type { AdapterEnvironment } from '../adapter.ts'
 import { parseSql } from '../sql/statement.ts'
 import { MysqlChannel, MysqlError, type MysqlReply } from './mysql-channel.ts'
@@ -171,7 +173,7 @@ class MysqlConnection extends WireSqlConnection<MysqlChannel> {
         request.call.run.addUnknownIo('a MySQL cursor or file transfer')
       return reply
     }
-    const describe = (reply: MysqlReply): string => describeResult(reply, isExecution ? (statement?.columns ?? []) : undefined)
+    const describe = (reply: MysqlReply): StepResult => describeResult(reply, isExecution ? (statement?.columns ?? []) : undefined)
     return this.#updateStatus(await this.perform(request, { sql, text, send, describe }))
   }
 
@@ -238,13 +240,13 @@ function fillParameters({ sql, parameterCount }: PreparedStatement, payload: Buf
  * Formats a reply for the report, as its rows or as the number of affected rows.
  * @param binaryColumns present if the rows have the binary format
  */
-function describeResult({ results }: MysqlReply, binaryColumns: readonly Buffer[] | undefined): string {
+function describeResult({ results }: MysqlReply, binaryColumns: readonly Buffer[] | undefined): StepResult {
   const { columns, rows, end } = results.findLast((result) => result.columns !== undefined) ?? (results.at(-1) as MysqlResult)
   if (columns === undefined) {
     const count = end[0] === headers.ok ? new PayloadReader(end, 1).readLength() : 0
-    return count > 0 || end.includes('Rows matched') ? plural(count, 'row') : ''
+    return count > 0 || end.includes('Rows matched') ? describeRowCount(count) : {}
   }
   const decoded = (columns.length > 0 ? columns : (binaryColumns ?? [])).map(decodeColumn)
-  if (decoded.length === 0) return plural(rows.length, 'row')
-  return formatValue(rows.map((row) => (binaryColumns === undefined ? decodeTextRow : decodeBinaryRow)(row, decoded)))
+  if (decoded.length === 0) return describeRowCount(rows.length)
+  return describeValue(rows.map((row) => (binaryColumns === undefined ? decodeTextRow : decodeBinaryRow)(row, decoded)))
 }

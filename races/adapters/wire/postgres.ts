@@ -1,7 +1,7 @@
 /** Turns the requests of any PostgreSQL client into statements for the SQL scheduler. */
 
-import { formatValue } from '../../../core/text/format-value.ts'
-import { plural } from '../../../core/text/quantities.ts'
+import { describeRowCount, describeValue } from '../../scheduler/step-facts.ts'
+import type { StepResult } from '../../scheduler/types.ts'
 import type { AdapterEnvironment } from '../adapter.ts'
 import { fillParameters } from '../sql/postgres-values.ts'
 import { parseSql } from '../sql/statement.ts'
@@ -273,10 +273,10 @@ function measureReply(request: readonly PostgresMessage[], isAborted: boolean): 
   return due === 0 || isAborted ? null : measureUntil((type) => 'EGW'.includes(type) || ('123TnCsI'.includes(type) && --due === 0))
 }
 
-function describe(reply: readonly PostgresMessage[]): string {
+function describe(reply: readonly PostgresMessage[]): StepResult {
   const { rows, tag = '' } = decodeResults(reply).at(-1) ?? {}
   const count = / (\d+)$/.exec(tag)?.[1]
-  return rows !== undefined ? formatValue(rows) : count === undefined ? '' : plural(Number(count), 'row')
+  return rows !== undefined ? describeValue(rows) : count === undefined ? {} : describeRowCount(Number(count))
 }
 
 function encodeFailure(error: unknown): PostgresMessage {

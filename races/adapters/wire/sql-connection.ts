@@ -203,7 +203,7 @@ export abstract class WireSqlConnection<Channel extends SqlChannel = SqlChannel>
       return request.forward(() => 0).catch(() => none)
     }
     return this.enqueue(request, () =>
-      this.perform(request, { sql: null, text: () => 'disconnects', send, describe: () => '' }).catch(send),
+      this.perform(request, { sql: null, text: () => 'disconnects', send, describe: () => ({}) }).catch(send),
     )
   }
 }

@@ -72,7 +72,7 @@ export async function simulateProgram(
         text: () => request.kind,
         footprint: () => declareFootprint(request),
         send: (control) => server.perform(request, value, control),
-        describe: String,
+        describe: (result) => ({ result }),
         locks: server,
         ...(connection && { connection }),
       })
