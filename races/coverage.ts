@@ -13,7 +13,7 @@ import {
   summarize,
 } from '../core/caveats.ts'
 import { badOption } from '../core/errors.ts'
-import { describeGap, type Gap } from '../core/gaps.ts'
+import { createGap, describeGap, type Gap } from '../core/gaps.ts'
 import { redact } from '../core/redact.ts'
 import { joinWithAnd, plural } from '../core/text/quantities.ts'
 import { clip } from '../core/text/text.ts'
@@ -95,21 +95,17 @@ export class RunCaveats {
   }
 
   /**
-   * Returns the warnings about I/O that was not controlled, and writes that were not compared.
-   * @param alsoUnseen further such writes, as noun phrases
+   * Returns the gaps of the runs so far.
+   * @param alsoUnseen further writes that were not compared, as noun phrases
    */
-  listBlindSpots(alsoUnseen: readonly string[] = []): string[] {
+  listGaps(alsoUnseen: readonly string[] = []): Gap[] {
+    const gaps = [...this.#gaps.list().gaps]
+    if (this.uncontrolled.size > 0)
+      gaps.push(createGap('not-reordered', { cause: `The order of this I/O was not controlled: ${[...this.uncontrolled].join(', ')}.` }))
     const unseen = [...this.#unseen, ...alsoUnseen]
-    const remedy = this.#options.observe === undefined ? 'give check or observe' : 'give check'
-    return [
-      ...(this.uncontrolled.size === 0 ? [] : [`The order of this I/O was not controlled: ${[...this.uncontrolled].join(', ')}.`]),
-      ...(unseen.length === 0 ? [] : [`These writes were not compared: ${unseen.join(', ')}; ${remedy}.`]),
-    ]
-  }
-
-  /** Returns the gaps that the runs have recorded. */
-  listGaps(): readonly Gap[] {
-    return this.#gaps.list().gaps
+    const remedy = this.#options.observe === undefined ? 'Give check or observe.' : 'Give check.'
+    if (unseen.length > 0) gaps.push(createGap('not-compared', { cause: `These writes were not compared: ${unseen.join(', ')}.`, remedy }))
+    return gaps
   }
 
   listUntested(): string[] {
@@ -196,7 +192,7 @@ export class SearchCoverage extends RunCaveats {
     const { faults = {}, accept = [], check, observe, requireExhaustive } = this.#options
     const uncontrolled = [...this.uncontrolled].map((io) => redact(io))
     const unused = this.isReplay ? [] : faultKinds.filter((kind) => faults[kind] && !this.#offeredFaults.has(kind))
-    const blindSpots = this.listBlindSpots(oracle.unseen)
+    const blindSpots = this.listGaps(oracle.unseen)
     const uninjected = unused.map((kind) => `The fault ${kind} was never injected, because ${missingOpportunities[kind]}.`)
     // A server of this process that answers without any operation is either a mock, or an application that uses an unknown client.
     const hasOnlyHandlers = !this.#reached.has('server') && !this.#reached.has('other') && !this.#hasSeveralRequests
@@ -209,17 +205,16 @@ export class SearchCoverage extends RunCaveats {
         [
           'checkRaces: nothing was explored, because the calls and their handlers reached no scheduling point, such as a query, a successful request or a timer; check the routes, and wrap unknown clients in controlled().',
           ...(this.#refusedRequest === undefined ? this.#describeRefusals(oracle) : [this.#refusedRequest]),
-          ...blindSpots,
+          ...blindSpots.map(describeGap),
           ...uninjected,
         ].join(' '),
       )
     const isShallow = areCallsAtomic || (hasOnlyHandlers && check === undefined && observe === undefined)
     const found = oracle.listCaveats()
-    const gaps = [...this.listGaps(), ...found.gaps]
+    const gaps = [...blindSpots, ...found.gaps]
     const isUsed = (entry: string): boolean => this.#guard.usedEntries.has(entry) || gaps.some(({ name }) => name === entry)
     const unusedEntries = this.isReplay ? [] : accept.filter((entry) => !isUsed(entry))
     const warnings = [
-      ...blindSpots,
       ...(isShallow ? [] : await this.#inspectSerialOrders(oracle)),
       ...this.warnings,
       ...found.warnings,

@@ -73,7 +73,6 @@ export class OperationsCoverage extends RunCaveats {
       (entry) => !this.#guard.usedEntries.has(String(entry)) && !gaps.some(({ name }) => name === entry),
     )
     const warnings = [
-      ...this.listBlindSpots(),
       ...this.warnings,
       ...(isReplay || this.#hasEvidence ? [] : [noEvidence]),
       ...(isReplay ? [] : toWarnings(judge.review.caveats)),
@@ -125,7 +124,7 @@ export class OperationsCoverage extends RunCaveats {
   }
 
   #listGaps(judge: ScenarioJudge, findings: FindingSet): Gap[] {
-    const gaps: Gap[] = []
+    const gaps = this.listGaps()
     if (!this.isReplay && this.#hasEvidence && !this.#hasOverlap && !this.#hasReference)
       gaps.push(createGap('no-overlap', { cause: 'No two calls overlapped, so no race was possible.' }))
     const undecided = [...judge.undecided].filter((scenario) => !findings.explains(scenario)).length

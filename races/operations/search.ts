@@ -6,6 +6,7 @@
 
 import { clamp } from '../../core/collections.ts'
 import { thrownText, UserError } from '../../core/errors.ts'
+import { describeGap } from '../../core/gaps.ts'
 import { withPrintedProgress } from '../../core/progress.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { elapsedMs } from '../../runtime/real-time.ts'
@@ -156,7 +157,7 @@ class OperationsSearch {
       ...[...this.#findings.crowded.keys()].map((trigger) => `There may be more findings that involve ${trigger}.`),
       ...this.#interruptions,
       ...(this.#plan.seed === 1 ? [] : [`The seed was ${this.#plan.seed}; a replay needs it too.`]),
-      ...this.#coverage.listBlindSpots(),
+      ...this.#coverage.listGaps().map(describeGap),
     ])
   }
 
