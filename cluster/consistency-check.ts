@@ -5,7 +5,7 @@ import { visible } from '../core/text/text.ts'
 import { keyOf, type Value } from '../core/value.ts'
 import { showConsistency } from '../histories/drawing/show-history.ts'
 import { copyResult } from '../histories/recording/plain-copy.ts'
-import { type ConsistencyResult, lacksOperations, nothingChecked } from '../properties/decision.ts'
+import { type ConsistencyResult, lacksOperations } from '../properties/decision.ts'
 import type { HistoryEvent } from '../properties/history.ts'
 import type { LevelName } from '../properties/levels/names.ts'
 import { noCaveats, toWarnings } from '../properties/review/caveat.ts'
@@ -163,13 +163,10 @@ export class ConsistencyCheck {
     if (decision.verdict === 'violated') {
       this.warnings = toWarnings(caveats.filter(({ kind }) => kind !== 'returned-refusal'))
       // The evidence against linearizability has a better sentence, which takes longer to find.
-      return { property: level, message: level === 'linearizable' ? '' : this.#nameNodes(decision.sentence) }
+      return { property: level, message: level === 'linearizable' ? '' : decision.sentence }
     }
     if (decision.verdict === 'holds') return { caveats, refuted, hasHeld: true }
     const reason = decision.verdict === 'unknown' ? decision.reached : decision.reason
-    // The queue has not been found empty, but the item must arrive all the same.
-    if (deliveryLevels.includes(level) && decision.verdict === 'unknown' && decision.limit === null && decision !== nothingChecked)
-      return { property: level, message: this.#nameNodes(reason.replace(/, and may still be queued.*/, '')) }
     const lacksReads = decision.verdict === 'inapplicable' && !events.some(({ type, f }) => type === 'ok' && spec.observers.has(f))
     return {
       caveats,
@@ -203,19 +200,19 @@ export class ConsistencyCheck {
       ([name, value]) => value !== undefined && levelsOfParameter[name as keyof typeof levelsOfParameter].includes(level),
     )
     const options = { level, evidence, memoryBytes, ...(initial !== undefined && { initial }), ...Object.fromEntries(parameters) }
+    // The timeline of the evidence has a lane for each process, which its sentence must match.
+    const assumptions = { isSettled: true, isPerKey, ...(evidence === 'any' && { nameProcess: nameNode }) }
     try {
-      return reviewHistory(events, spec, { ...options, reading: { fail: 'did-not-happen' } }, { isSettled: true, isPerKey })
+      return reviewHistory(events, spec, { ...options, reading: { fail: 'did-not-happen' } }, assumptions)
     } catch (error) {
       // The number of an event means nothing to a user who has never seen the history.
       if (isHistoryError(error)) error.message = `checkCluster: ${error.message.replace(/^event \d+: /, '')}`
       throw error
     }
   }
+}
 
-  /** Calls the clients in a sentence of `verify` by the names of their nodes, and omits an object that has no name. */
-  #nameNodes(sentence: string): string {
-    return sentence
-      .replaceAll(/ (?:to|from|in|on) the object\b/g, '')
-      .replaceAll(/\bprocess (?!order\b)/g, this.#simulator.roles === undefined ? 'node ' : '')
-  }
+/** @param process the ID of a node, or the host name of a program */
+function nameNode(process: number | string): string {
+  return typeof process === 'number' ? `node ${process}` : process
 }

@@ -35,6 +35,8 @@ export interface ReplicaDesign {
   readonly versions: 'real-time' | 'sequential'
   /** Whether each replica must keep every write. Otherwise the primary must or, if it was not read, any replica. */
   readonly keepsWritesEverywhere?: boolean
+  /** Whether the IDs of the processes are names, such as `client 0`, which explanations use as they are. */
+  readonly namesActors?: boolean
 }
 
 type Accesses = readonly ReplicaAccess[]
@@ -60,10 +62,12 @@ export function findReplicaViolation(accesses: Accesses, guarantee: ReplicaRule,
 }
 
 /** Checks a level on registers or, given the result of `traceVersions`, on the collections of writes that reads include. */
-function checkLevel(accesses: Accesses, level: LevelName, { data, versions }: ReplicaDesign, included?: Versions): Violated | undefined {
+function checkLevel(accesses: Accesses, level: LevelName, design: ReplicaDesign, included?: Versions): Violated | undefined {
+  const { data, versions, namesActors } = design
   const [spec, update] = data === 'register' ? [register, 'write'] : data === 'log' ? [log, 'append'] : [growOnlySet, 'add']
   const operations = accesses.map((access, id): Operation => {
-    return isRead(access) ? { ...access, id, output: included?.get(access.call) ?? access.output } : { ...access, id, f: update }
+    const operation = { ...access, id, ...(namesActors && { actor: String(access.process) }) }
+    return isRead(access) ? { ...operation, output: included?.get(access.call) ?? access.output } : { ...operation, f: update }
   })
   const { decision } = verifyOperations(operations, spec as Spec, { level, versions })
   return decision.verdict === 'violated' ? decision : undefined

@@ -26,3 +26,13 @@ it.each([
   expect(text).toMatch(/Let T1 = .*; T2 = /)
   expect(text).not.toContain('event')
 })
+
+it.each(['"process invoice 1"', '[process invoice]', '{step: "a: in state b"}', 'process', 'pre-process'])(
+  'keeps the value %s',
+  (value) => {
+    const claim = `no order of the earlier operations explains read → ${value} by`
+    expect(rewordViolation(`${claim} process 1: in state "process a", it would have returned "process a"`)).toBe(
+      `${claim} client 1: it should have returned "process a"`,
+    )
+  },
+)

@@ -15,9 +15,22 @@ export function isHistoryViolation(message: string): boolean {
  * // 'no order of the earlier operations explains read → 0 by client 1: it should have returned 1'
  */
 export function rewordViolation(sentence: string, actor = 'client'): string {
+  // The user's values are set aside, and equal ones get equal placeholders.
+  const values: readonly string[] = sentence.match(valuePattern) ?? []
+  const frame = sentence.replace(valuePattern, (value) => `"${values.indexOf(value)}"`)
+  return rewordFrame(frame, actor).replace(/"(\d+)"/g, (text, index) => values[index] ?? text)
+}
+
+/** Matches a quoted string, or the innermost list or record, as `showValue` prints them. Any other value is a single word. */
+const valuePattern = /"(?:[^"\\]|\\.)*"|[[{](?:"(?:[^"\\]|\\.)*"|[^"[\]{}])*[\]}]/g
+
+function rewordFrame(sentence: string, actor: string): string {
   const [claim = '', ...refusals] = nameTransactions(sentence)
     .replace(/\bread (\S+) before anything was written to it/g, 'read the initial $1')
-    .replace(/\bprocess(es)? /g, (_, plural) => `${actor}${plural ? 's' : ''} `)
+    .replace(
+      /(?<![\w.:-])process(es)? (?!(?:by|to|from|on|in|and|or|before|after|again|→) )/g,
+      (_, plural) => `${actor}${plural ? 's' : ''} `,
+    )
     .replaceAll(`. ${actor} `, `. ${actor.charAt(0).toUpperCase()}${actor.slice(1)} `)
     .split(/[:;] in state /)
   if (refusals.length === 0) return claim

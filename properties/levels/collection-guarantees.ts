@@ -2,14 +2,16 @@
  * The session guarantees for sets and logs. They treat each element as a register that is present or absent, with two differences: a read
  * that lists an update must itself reflect the update's dependencies, and a log must list those first. The results of updates are not reads.
  */
+
 import { showValue } from '../../core/value.ts'
 import type { Decision, Violated } from '../decision.ts'
 import { checkLinearizable } from '../linearizability/linearizable.ts'
+import { nameActor } from '../operation-text.ts'
 import type { Operation } from '../spec.ts'
 import { type Element, ElementHistory, isRead, type Read, type Update } from './element-history.ts'
 import { type Conflict, ElementScan, hasDependencies, type Preference, type Requirement } from './element-scan.ts'
 import type { SessionLevel } from './names.ts'
-import { describeCall, describeObject } from './phrases.ts'
+import { describeCall, describePlace } from './phrases.ts'
 import { inapplicable, keyName, type LevelOptions, type Problem } from './problem.ts'
 import { countParallelCalls } from './session-order.ts'
 import { realTimeAssumption } from './write-order.ts'
@@ -72,7 +74,7 @@ function explainImpossibleRead({ impossible, cycle }: ElementHistory): Violated 
   if (impossible !== undefined) return explainThinAirRead(impossible.read, impossible.element, impossible.isPresent)
   if (cycle === undefined) return undefined
   const read = cycle.find((step, i) => isRead(step) && step.sources.includes(cycle[(i + 1) % cycle.length] as Update)) as Read
-  const sentence = `causal cycle: process ${read.operation.process}'s ${describeCall(read.operation)} reflects an update that depends on that read`
+  const sentence = `causal cycle: ${nameActor(read.operation)}'s ${describeCall(read.operation)} reflects an update that depends on that read`
   return createViolation(
     read,
     cycle.map(({ operation }) => operation),
@@ -96,7 +98,7 @@ function explainConflict(history: ElementHistory, level: SessionLevel, conflict:
   ]
   const assumesRealTime = history.usesTimes && older.some(({ operation }) => operation.process !== update.process)
   const result = isMisplaced
-    ? `process ${read.operation.process} found ${showValue(element.value)} after ${showValue(decisive.dependent?.element.value ?? null)} in ${describeObject(read.operation)}`
+    ? `${nameActor(read.operation)} found ${showValue(element.value)} after ${showValue(decisive.dependent?.element.value ?? null)}${describePlace('in', read.operation)}`
     : describeResult(read, element, isPresent)
   const reason = describeRequirement(level, decisive, conflict)
   return createViolation(read, evidence, `${anomalies[level]}: ${result}, ${reason}${assumesRealTime ? realTimeAssumption : ''}`)
@@ -107,8 +109,8 @@ function describeRequirement(level: SessionLevel, { updates, dependent }: Requir
   const describe = (operation: Operation): string => describeUpdate(operation, read.operation)
   if (level === 'read-your-writes') return `after it had ${describe(update)}`
   if (dependent === undefined) return `after an earlier read of its own had shown it ${isPresent ? 'gone' : 'there'}`
-  const author = `process ${dependent.operation.process}`
-  const cause = level === 'monotonic-writes' ? describe(update) : `observed that process ${update.process} ${describe(update)}`
+  const author = nameActor(dependent.operation)
+  const cause = level === 'monotonic-writes' ? describe(update) : `observed that ${nameActor(update)} ${describe(update)}`
   const effect = describe(dependent.operation)
   return isMisplaced
     ? `but ${author} ${cause}, and then ${effect}`
@@ -118,12 +120,12 @@ function describeRequirement(level: SessionLevel, { updates, dependent }: Requir
 /** Describes an update, such as `added 1`, and names its key if that differs from the read's. */
 function describeUpdate(update: Operation, read: Operation): string {
   const [verb, preposition] = update.f === 'remove' ? ['removed', 'from'] : [update.f === 'append' ? 'appended' : 'added', 'to']
-  return `${verb} ${showValue(update.input)}${keyName(update) === keyName(read) ? '' : ` ${preposition} ${describeObject(update)}`}`
+  return `${verb} ${showValue(update.input)}${keyName(update) === keyName(read) ? '' : describePlace(preposition, update)}`
 }
 
 export function describeResult({ operation }: Read, { value, copies }: Element, isPresent: boolean): string {
   const what = copies === 1 ? showValue(value) : `${copies} copies of ${showValue(value)}`
-  return `process ${operation.process} ${isPresent ? 'found' : 'did not find'} ${what} in ${describeObject(operation)}`
+  return `${nameActor(operation)} ${isPresent ? 'found' : 'did not find'} ${what}${describePlace('in', operation)}`
 }
 
 function listEvidence({ updates, trail }: Requirement): Operation[] {

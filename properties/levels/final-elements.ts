@@ -2,13 +2,15 @@
  * Checks the final reads of sets and logs, element by element. An element's final state needs an origin, which is an update or the initial
  * state, that no acknowledged opposite update supersedes. Acknowledged appends get the first copies of a value, so the rule also counts.
  */
+
 import { getOrMake } from '../../core/get-or-make.ts'
 import { showValue } from '../../core/value.ts'
 import type { Violated } from '../decision.ts'
+import { nameActor } from '../operation-text.ts'
 import type { Operation } from '../spec.ts'
 import { createViolation, describeResult, explainThinAirRead } from './collection-guarantees.ts'
 import { type Element, type ElementHistory, markListed, type Read, type Update } from './element-history.ts'
-import { describeObject, formatCount } from './phrases.ts'
+import { describePlace, formatCount } from './phrases.ts'
 import { realTimeAssumption } from './write-order.ts'
 
 /** Finds a final read that does not result from all acknowledged updates and some indeterminate ones. */
@@ -59,7 +61,7 @@ function explainElement(history: ElementHistory, read: Read, element: Element, o
   if (!isPresent && origins.length === 0) {
     const found = copies.filter(({ listedBy }) => listedBy === read).length
     const count = found === 0 ? '' : `, which lists it only ${formatCount(found, 'time')}`
-    const sentence = `lost write: process ${last.process} added ${showValue(element.value)} to ${describeObject(last)}, which was acknowledged, but it is missing from the final read by process ${read.operation.process}${count}${others}`
+    const sentence = `lost write: ${nameActor(last)} added ${showValue(element.value)}${describePlace('to', last)}, which was acknowledged, but it is missing from the final read by ${nameActor(read.operation)}${count}${others}`
     return createViolation(read, opposites, sentence)
   }
   const reason = isPresent ? 'an acknowledged removal follows every addition' : 'an acknowledged addition follows every removal'

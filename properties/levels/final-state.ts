@@ -4,12 +4,14 @@
  * is missing, as Jepsen's set tests do. Registers are checked with write-order.ts, sets and logs with final-elements.ts, and other objects
  * by a search for an order of the updates. A failed search need not mean a loss, so only `eventual` applies to those.
  */
+
 import { memoize } from '../../core/collections.ts'
 import { groupsOf } from '../../core/groups.ts'
 import { isList, keyOf, showValue } from '../../core/value.ts'
 import type { Decision, Unknown, Violated } from '../decision.ts'
 import { checkLinearizable } from '../linearizability/linearizable.ts'
 import { SpecMachine } from '../linearizability/machine.ts'
+import { nameActor } from '../operation-text.ts'
 import type { Operation } from '../spec.ts'
 import { counter, log } from '../specs/index.ts'
 import { countOrigins, isAcknowledgedWrite, listOperations } from './access-graph.ts'
@@ -17,7 +19,7 @@ import { ElementHistory, isSetOrLog } from './element-history.ts'
 import { findWrongElement } from './final-elements.ts'
 import { type FinalObject, type FinalReads, findFinalReads, keepLastReads, queryOf } from './final-reads.ts'
 import { findOrder } from './order-search.ts'
-import { describeAccess, describeCall, describeObject, formatCount } from './phrases.ts'
+import { describeAccess, describeCall, describeObject, describePlace, formatCount } from './phrases.ts'
 import { inapplicable, keyName, type LevelOptions, type Problem } from './problem.ts'
 import { toRegisterProblem } from './register-access.ts'
 import { checkMonotonicReads } from './session-guarantees.ts'
@@ -194,13 +196,13 @@ function findTotalOutOfRange({ initial }: Problem, updates: readonly Operation[]
   const total = read.output
   if (typeof total !== 'number' || (least <= total && total <= most)) return null
   const allowed = least === most ? least : `between ${least} and ${most}, depending on which indeterminate updates took effect`
-  const sentence = `wrong final state: process ${read.process}'s ${describeCall(read)}, but the initial value and the updates add up to ${allowed}`
+  const sentence = `wrong final state: ${nameActor(read)}'s ${describeCall(read)}, but the initial value and the updates add up to ${allowed}`
   const error = total - (total < least ? least : most)
   const suspect = earlier.findLast((update) => update.completion === 'ok' && Math.abs(amountOf(update)) === Math.abs(error))
   if (suspect === undefined) return createViolation(read, [...earlier, read], sentence)
   const fate = amountOf(suspect) === error ? 'applied twice' : 'lost'
   const call = describeCall({ ...suspect, output: undefined })
-  return createViolation(read, [...earlier, read], `${sentence}, as if process ${suspect.process}'s ${call} had been ${fate}`)
+  return createViolation(read, [...earlier, read], `${sentence}, as if ${nameActor(suspect)}'s ${call} had been ${fate}`)
 }
 
 /** Returns one read for each result that differs from that of the same query in `lastReads`. */
@@ -238,7 +240,7 @@ function findUnreachableState(
   const last = reads.at(-1) as Operation
   if (search(relaxed).verdict !== 'holds')
     return inapplicable(eventualAlgorithm, `the updates of ${describeObject(last)} conflict, so ${spec.name} defines no final state`)
-  const results = reads.length === 1 ? `process ${last.process}'s ${describeCall(last)}` : `the last reads of ${describeObject(last)}`
+  const results = reads.length === 1 ? `${nameActor(last)}'s ${describeCall(last)}` : `the last reads of ${describeObject(last)}`
   const assumption = ignoresRealTime || spec.addition ? '' : realTimeAssumption
   const sentence = `wrong final state: no order of the updates explains ${results}, given the initial value ${showValue(initial)}`
   return createViolation(last, [...updates, ...reads], sentence + assumption)
@@ -335,7 +337,7 @@ function findRelapse(problem: Problem, object: FinalObject, isRegister: boolean,
     const start = Math.max(0, changes.findLastIndex(({ call }) => call <= back.call) - 2)
     const results = revisit === undefined ? changes.slice(start, start + 3) : listLastReturn(revisit).map(({ operation }) => operation)
     const sequence = results.map(({ output }) => showValue(output ?? null, 60)).join(', then ')
-    return createDoubt(`after the last write, the reads of ${describeObject(back)} by process ${back.process} went back: ${sequence}`)
+    return createDoubt(`after the last write, the reads of ${describeObject(back)} by ${nameActor(back)} went back: ${sequence}`)
   }
   return null
 }
@@ -366,7 +368,7 @@ function findDisagreement(problem: Problem, object: FinalObject, isRegister: boo
     if (!isExact(read) && problem.spec.operations === counter.operations) return null
     if (!isExact(read))
       return inapplicable(eventualAlgorithm, `indeterminate updates may explain why reads of ${describeObject(read)} disagree`)
-    const results = `process ${read.process} read ${showValue(read.output)} from ${describeObject(read)} and process ${first.read.process} read ${showValue(first.read.output)}`
+    const results = `${nameActor(read)} read ${showValue(read.output)}${describePlace('from', read)} and ${nameActor(first.read)} read ${showValue(first.read.output)}`
     if (!isExplicit) return createDoubt(`in their last reads, ${results}`)
     return createViolation(
       read,

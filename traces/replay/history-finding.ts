@@ -15,3 +15,8 @@ export function toHistoryFinding({ result, caveats }: Review<ConsistencyResult |
   const warnings = toWarnings(caveats.filter((caveat) => !isRefutable(caveat)))
   return { violated, ...(isOpen && { isOpen }), text: warnings.length === 0 ? text : `${text}. ${warnings.join(' ')}` }
 }
+
+/** Names a process in an explanation. The histories of replays mostly have the names of actors, such as `client 0`, as their IDs. */
+export function nameReplayActor(process: number | string): string {
+  return /^(client|user) \d/.test(String(process)) ? String(process) : `process ${process}`
+}

@@ -7,8 +7,10 @@
  * whole cluster can be linearized at any single point in it. The history is linearizable iff no read returns before its write is called, no
  * two forward zones overlap, and no backward zone lies inside a forward one.
  */
+
 import { Interner } from '../../../core/interner.ts'
 import { equal, keyOf, shortKey, showValue, type Value } from '../../../core/value.ts'
+import { nameActor } from '../../operation-text.ts'
 import type { DecisionProcedure, MonitorDecision, Operation } from '../../spec.ts'
 import { minimalSubset, type ProcedureTransition, reduceCore } from './core.ts'
 import { at, compressPositions, FreePositions, indexGroups, sortedIndexes } from './positions.ts'
@@ -188,19 +190,19 @@ function explain(core: readonly Operation[], initial: Value): { failing: Operati
     if (write === undefined && !isInitial)
       return {
         failing: read,
-        sentence: `thin-air read: process ${read.process} read ${showValue(read.output)}, which had never been written`,
+        sentence: `thin-air read: ${nameActor(read)} read ${showValue(read.output)}, which had never been written`,
       }
     if (write !== undefined && read.return < write.call)
       return {
         failing: read,
-        sentence: `future read: process ${read.process} read ${showValue(read.output)} before its only write, by process ${write.process}, started`,
+        sentence: `future read: ${nameActor(read)} read ${showValue(read.output)} before its only write, by ${nameActor(write)}, started`,
       }
     const over = core.find((o) => o.f === 'write' && o !== write && o.return < read.call && (isInitial || o.call > (write?.return ?? 0)))
     if (over === undefined) continue
     const what = isInitial ? `the initial value ${showValue(initial)}` : showValue(read.output)
     return {
       failing: read,
-      sentence: `stale read: process ${read.process} read ${showValue(read.output)}, but process ${over.process} had already overwritten ${what} with ${showValue(over.input)} before the read started`,
+      sentence: `stale read: ${nameActor(read)} read ${showValue(read.output)}, but ${nameActor(over)} had already overwritten ${what} with ${showValue(over.input)} before the read started`,
     }
   }
   const values = [...new Map(core.map((o) => [keyOf(valueOf(o)), valueOf(o)])).values()]
@@ -228,6 +230,6 @@ function describeZone(value: Value, cluster: readonly Operation[], isInitial: bo
   if (isInitial) return zone(`from the beginning until ${lastText} started`, true)
   if (first === last) return zone(`at some point during ${firstText}`, false)
   if (first.return >= last.call) return zone(`at some point between the start of ${lastText} and the end of ${firstText}`, false)
-  if (firstText === lastText) return zone(`for the whole time between two reads by process ${first.process}`, true)
+  if (firstText === lastText) return zone(`for the whole time between two reads by ${nameActor(first)}`, true)
   return zone(`from the end of ${firstText} until ${lastText} started`, true)
 }

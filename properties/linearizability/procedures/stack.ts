@@ -10,8 +10,10 @@
  * Each position becomes free once and each operation is assigned a position once. One segment tree counts the intervals that cover each
  * position, and another finds the operations that contain a newly free position.
  */
+
 import { joinWithAnd } from '../../../core/text/quantities.ts'
 import { equal, showValue } from '../../../core/value.ts'
+import { nameActor } from '../../operation-text.ts'
 import type { DecisionProcedure, Operation } from '../../spec.ts'
 import { type ContainerFailure, containerProcedure, describePresences, type Solution, type ValueLifetime } from './container.ts'
 import { type ContainerTable, operationsOnValues } from './container-table.ts'
@@ -138,7 +140,7 @@ function explain(lifetimes: readonly ValueLifetime[]): ContainerFailure {
         (o) => o !== null && o.call > above.insert.return && o.return < removalCallOf(above),
       )
       if (found === undefined || found === null || below.insert.return > above.insert.call) continue
-      const fate = above.remove === null ? 'had not been popped' : `was popped only afterwards, by process ${above.remove.process}`
+      const fate = above.remove === null ? 'had not been popped' : `was popped only afterwards, by ${nameActor(above.remove)}`
       const sentence = `LIFO order violated: the ${describeOutcome(found)}, but ${showValue(above.value)} was above it: ${describeInvocation(above.insert)} began after ${describeInvocation(below.insert)} had completed, and completed before that ${found.f} began; ${showValue(above.value)} ${fate}`
       return { failing: found, sentence }
     }

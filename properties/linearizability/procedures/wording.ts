@@ -1,11 +1,13 @@
 /** Phrases that describe operations in the procedures' explanations. */
+
 import { showValue } from '../../../core/value.ts'
+import { nameActor } from '../../operation-text.ts'
 import type { Operation } from '../../spec.ts'
 
 /** Describes an invocation, such as `enqueue 4 by process 1`. */
 export function describeInvocation(operation: Operation): string {
   const argument = operation.input === null || operation.input === undefined ? '' : ` ${showValue(operation.input)}`
-  return `${operation.f}${argument} by process ${operation.process}`
+  return `${operation.f}${argument} by ${nameActor(operation)}`
 }
 
 /** Describes an outcome, such as `dequeue by process 3 returned 5`. A null result is shown as `nullText`. */

@@ -13,10 +13,9 @@ import { type HistoryEvent, type LevelName, register, type Value } from '../../.
 import { reviewHistory } from '../../../properties/verify.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { RealStep } from '../adapter.ts'
-import { shortenClientNames } from '../client-names.ts'
 import { stopAtRefusal } from '../continuation.ts'
 import { selectLevels } from '../guarantees.ts'
-import { toHistoryFinding } from '../history-finding.ts'
+import { nameReplayActor, toHistoryFinding } from '../history-finding.ts'
 import type { HistoryFinding, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
 import { allOtherServers, type ReadResult, type RegisterMessage, type Retry } from './register-adapter.ts'
 import { registerHistory } from './register-history.ts'
@@ -290,9 +289,9 @@ function unsupportedError(of: number, why: string): UserError {
 
 /** Verifies a register history at a consistency level. */
 export function checkRegister(history: readonly HistoryEvent<Value>[], level: LevelName): HistoryFinding {
-  const review = reviewHistory(history, register, { level })
+  const review = reviewHistory(history, register, { level }, { nameProcess: nameReplayActor })
   const { verdict, decision } = review.result
-  const why = decision.verdict === 'violated' ? `: ${shortenClientNames(decision.sentence)}` : ''
+  const why = decision.verdict === 'violated' ? `: ${decision.sentence}` : ''
   return toHistoryFinding(review, `${level} ${verdict}${why}`)
 }
 

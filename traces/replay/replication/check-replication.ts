@@ -4,9 +4,8 @@ import { type HistoryEvent, type LevelName, register, type Value } from '../../.
 import { findReplicaViolation } from '../../../properties/replica-guarantees.ts'
 import { reviewHistory } from '../../../properties/verify.ts'
 import type { OperationResult } from '../../../servers/operation-result.ts'
-import { shortenClientNames } from '../client-names.ts'
 import { guaranteeOfProperty, listAccesses, selectLevels } from '../guarantees.ts'
-import { toHistoryFinding } from '../history-finding.ts'
+import { nameReplayActor, toHistoryFinding } from '../history-finding.ts'
 import type { HistoryFinding, ReplayedStep } from '../scenario.ts'
 import { emptyLogValue, serverName } from './replicated-server.ts'
 
@@ -74,13 +73,13 @@ export function checkReplication(history: readonly HistoryEvent<Value>[], proper
   const guarantee = guaranteeOfProperty.get(property)
   if (guarantee !== undefined && levels[property] === undefined) {
     const accesses = listAccesses(history, ({ f }) => f === 'log' || f === 'last')
-    const violation = findReplicaViolation(accesses, guarantee, { data: 'log', versions: 'real-time', keepsWritesEverywhere: true })
-    return report(violation?.replaceAll('process ', ''))
+    const design = { data: 'log', versions: 'real-time', keepsWritesEverywhere: true, namesActors: true } as const
+    return report(findReplicaViolation(accesses, guarantee, design))
   }
   const operations = history.filter(({ f }) => f === 'read' || f === 'write')
-  const review = reviewHistory(operations, register, { level: levels[property] ?? 'linearizable' })
+  const review = reviewHistory(operations, register, { level: levels[property] ?? 'linearizable' }, { nameProcess: nameReplayActor })
   const { verdict, level, decision } = review.result
-  return toHistoryFinding(review, decision.verdict === 'violated' ? shortenClientNames(decision.sentence) : `${level} ${verdict}`)
+  return toHistoryFinding(review, decision.verdict === 'violated' ? decision.sentence : `${level} ${verdict}`)
 }
 
 function typeOf(outcome: OperationResult): 'ok' | 'fail' | 'info' {
