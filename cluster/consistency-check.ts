@@ -44,6 +44,11 @@ export class ConsistencyCheck {
   #firstRoundMs: number | undefined
   /** The violation that the latest complete round has shown. */
   #violation: ClusterViolation | undefined
+  /**
+   * The round that has shown it, and the number of events of the plan's calls at that time. It is absent if the next round must begin at
+   * once, because a read has not returned or the rounds empty a queue.
+   */
+  #failed: { readonly round: FinalRound; readonly plannedEvents: number } | undefined
 
   constructor(
     consistency: ClusterConsistency,
@@ -60,8 +65,11 @@ export class ConsistencyCheck {
     this.#awaited = consistency.levels.filter((level) => settlingLevels.includes(level))
   }
 
-  /** Judges the latest round of final reads if it is over, and begins the next. Returns what is still wrong, or `null` if nothing is. */
-  poll(): ClusterViolation | null {
+  /**
+   * Judges the latest round of final reads if it is over, and begins the next. Returns what is still wrong, or `null` if nothing is.
+   * @param isLate whether the run is about to fail, and so must read again even if nothing has happened
+   */
+  poll(isLate: boolean): ClusterViolation | null {
     try {
       if (this.#round?.isOver) this.#judgeRound(this.#round)
     } catch (error) {
@@ -69,7 +77,7 @@ export class ConsistencyCheck {
     }
     const [property] = this.#awaited
     if (property === undefined) return null
-    this.#round ??= this.#beginRound()
+    if (isLate || this.#failed?.round.isCurrent !== true) this.#round ??= this.#beginRound()
     return this.#violation ?? { property, message: 'the final reads have not returned' }
   }
 
@@ -100,13 +108,19 @@ export class ConsistencyCheck {
   }
 
   #judgeRound(round: FinalRound): void {
-    this.#round = undefined
+    const failed = this.#failed
+    this.#round = this.#failed = undefined
     const { events, records } = this.#history
     const { observers } = this.#consistency.spec
     const planned = new Set([...records.values()].map(({ unique }) => unique))
     // A slow update has only now been acknowledged, so the reads were not final.
     if (events.slice(round.firstEvent).some(({ type, f, process }) => type === 'ok' && !observers.has(f) && planned.has(process as number)))
       return
+    const plannedEvents = [...records.values()].reduce((sum, { describeEnd }) => sum + (describeEnd === undefined ? 1 : 2), 0)
+    if (failed?.plannedEvents === plannedEvents && round.repeats(failed.round)) {
+      this.#failed = { round, plannedEvents }
+      return
+    }
     // The reads of earlier rounds show nothing more, but the items that they have removed from a queue count.
     const isDrained = this.#awaited.some((level) => deliveryLevels.includes(level))
     const answered = isDrained
@@ -121,8 +135,9 @@ export class ConsistencyCheck {
       if ('hasHeld' in outcome) coverage[level] = outcome
       else {
         for (const { invocation } of round.records) invocation.final = false
-        const lines = round.records.map((record) => `  ${this.#describeCall(record)}`)
+        const lines = round.records.map((record) => (this.#simulator.log === null ? '' : `  ${this.#describeCall(record)}`))
         this.#violation = { ...outcome, ...(lines.length > 0 && { evidence: () => this.#listReads(lines) }) }
+        if (!isDrained && round.records.every((record) => record.outcome === 'ok')) this.#failed = { round, plannedEvents }
         return
       }
     }

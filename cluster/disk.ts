@@ -59,7 +59,7 @@ export class DiskDevice {
     node.onStop(() => {
       const unsynced = this.unsynced?.splice(0) ?? []
       const kept = node.random.chance(0.5) ? 0 : node.random.below(unsynced.length + 1)
-      if (kept < unsynced.length) node.simulator.logOutput('disk', { kind: 'lose', unsyncedWrites: unsynced.length - kept })
+      if (kept < unsynced.length) node.simulator.log?.addOutput('disk', { kind: 'lose', unsyncedWrites: unsynced.length - kept })
       // The rest of an interrupted handler keeps the old map, so it reads its own writes, but they do not survive.
       this.contents = new Map(unsynced[kept] ?? this.contents)
     })
@@ -118,7 +118,7 @@ class MountedDisk implements ClusterDisk {
   sync(): void {
     if (!this.#node.beginEffect()) return
     this.#device.unsynced?.splice(0)
-    this.#node.simulator.logOutput('disk', 'sync')
+    this.#node.simulator.log?.addOutput('disk', 'sync')
   }
 
   keys(): MapIterator<unknown> {
@@ -144,6 +144,6 @@ class MountedDisk implements ClusterDisk {
   #beginWrite(description: unknown): void {
     const node = this.#node
     if (this.#chainedEvent !== node.simulator.eventCount && node.beginEffect()) this.#device.unsynced?.push(new Map(this.#contents))
-    if (node.isAlive) node.simulator.logOutput('disk', description)
+    if (node.isAlive) node.simulator.log?.addOutput('disk', description)
   }
 }

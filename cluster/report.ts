@@ -56,7 +56,8 @@ function describeSteps({ simulator, history }: FailedRun['run']): string[] {
 }
 
 /** Returns a clause about the losses and delays of a steered run, which are not among its faults. It is empty if there are none. */
-function describeSteering({ schedule = [], longestHoldsMs: { message, timer }, plan }: ClusterSimulator): string {
+function describeSteering({ schedule = [], log, plan }: ClusterSimulator): string {
+  const { message = 0, timer = 0 } = log?.longestHoldsMs ?? {}
   const [lost = 0, duplicated = 0] = ['drop', 'duplicate'].map((kind) => schedule.filter((step) => step.kind === kind).length)
   const parts = [
     ...(lost > 0 ? [plural(lost, 'lost message')] : []),

@@ -149,7 +149,8 @@ class HostedProgram {
       this.#exchange(message).catch((error) => (error instanceof NodeFault ? error : Promise.reject(error)))
     this.#runOutside(exchange, (status) => {
       if (status instanceof NodeFault) throw status
-      this.#node.simulator.logStderr(this.#process?.takeStderr() ?? '')
+      const stderr = this.#process?.takeStderr() ?? ''
+      this.#node.simulator.log?.addStderr(stderr)
       for (const line of this.#process?.takeLines() ?? []) this.#route(readMessage(this.name, line))
       this.#cancelTimer?.()
       if (status.next !== null) this.#cancelTimer = this.#node.startTimer(status.next, () => this.give())

@@ -59,7 +59,7 @@ export async function createStepLocator(number: number): Promise<StepLocator> {
   const { findStepSerial } = await import('../../traces/drawing/cluster-log.ts')
   return (simulator) => {
     const serial = findStepSerial(simulator, number)
-    const logged = simulator.log?.find((one) => one.serial === serial)
+    const logged = simulator.log?.steps.find((one) => one.serial === serial)
     const { node, atMs, text, received, lost, sent, outputs, state } = logged as LoggedStep
     const step = { number, node, atMs, text: text || (lost ? 'a message is lost' : 'a message arrives'), message: received ?? lost }
     return { serial, breakpoint: { number, locals: { step, expected: { state, sent, outputs } } } }

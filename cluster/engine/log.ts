@@ -2,8 +2,11 @@
 import { match } from 'ts-pattern'
 import type { Json } from '../../core/json.ts'
 import { formatCount } from '../../core/text/quantities.ts'
+import { enterDirectly, type StepEntry } from '../../runtime/breakpoint.ts'
+import { locateCaller } from '../../runtime/caller-files.ts'
 import { sideOf } from './network.ts'
 import type { PlannedFault } from './plan.ts'
+import { snapshotValue } from './values.ts'
 
 /** The key of `Located`. It is a symbol so that runs, which are compared as JSON, do not differ by their call stacks. */
 export const sourceLine: unique symbol = Symbol('sourceLine')
@@ -15,14 +18,27 @@ interface Located {
 
 /** A TCP segment. Its connection may change it until the run ends. */
 export interface LoggedSegment {
+  /** The kind of a segment that carries no data. */
+  readonly control?: 'SYN' | 'SYN-ACK' | 'FIN' | 'RST' | undefined
   /** The description of a segment without messages, such as `SYN` or `part of POST /charge`. */
   label: string
   /** The HTTP and WebSocket messages that end in the segment, or the writes of any other protocol. */
-  readonly messages: (Located & ({ readonly text: string } | { readonly data: Json }))[]
+  readonly messages: (Located & ({ readonly text: string; readonly isFinalResponse: boolean } | { readonly data: Json }))[]
   /** Whether the segment reached its node, but no open socket. */
   isDiscarded: boolean
   /** Whether the segment has the last data that its socket has received. */
   isLastReceived?: boolean
+}
+
+/** A message as its sender passes it to the network. */
+export interface SentMessage {
+  readonly from: number
+  readonly to: number
+  /** The value to show in reports. */
+  readonly content: unknown
+  readonly segment?: LoggedSegment
+  /** The line of code that sent the message, if that is no longer on the stack. */
+  readonly source?: string | undefined
 }
 
 export interface LoggedMessage extends Located {
@@ -56,6 +72,8 @@ export interface LoggedStep {
   text: string
   /** Whether the step begins or ends a call or a fault. Abridged diagrams keep the steps around these. */
   isLandmark: boolean
+  /** The delay of the timer that fires in this step, if one does. */
+  readonly timerMs?: number
   /** Whether the step is drawn even if it has no visible effect. */
   isNotable?: boolean
   readonly received?: LoggedMessage
@@ -70,7 +88,103 @@ export interface LoggedStep {
 /** The size of a cluster, and the names of its nodes. */
 interface NodeNames {
   readonly plan: { readonly nodes: number }
+  readonly roles: object | undefined
   nameOf(node: number): string
+}
+
+/** The members of `ClusterSimulator` that its log uses. */
+interface LoggedRun extends NodeNames {
+  readonly nowMs: number
+  isOverdue(startMs: number): boolean
+}
+
+/** Collects the steps of one run. */
+export class RunLog {
+  readonly steps: LoggedStep[] = []
+  /** The longest time for which a steering has held back a message, and a timer that was due. */
+  readonly longestHoldsMs: { message: number; timer: number } = { message: 0, timer: 0 }
+  /** The `serial` of a step before which the run stops in the debugger, and the function that stops it. */
+  breakpoint: { readonly serial: number; readonly pause: StepEntry } | undefined
+  readonly #run: LoggedRun
+  readonly #omitsSources: boolean
+  /** The HTTP requests. Those that are no longer awaited may be missing. */
+  #requests: LoggedRequest[] = []
+  #stepCount = 0
+
+  constructor(run: LoggedRun, omitsSources: boolean) {
+    this.#run = run
+    this.#omitsSources = omitsSources
+  }
+
+  /** The number of steps that have begun. */
+  get stepCount(): number {
+    return this.#stepCount
+  }
+
+  get currentStep(): LoggedStep | undefined {
+    return this.steps.at(-1)
+  }
+
+  /** Begins a step, and returns the function through which the caller must run the step's code. */
+  beginStep(node: number | null, text: string, details?: Partial<LoggedStep>): StepEntry {
+    const serial = this.#stepCount++
+    this.steps.push({ serial, atMs: this.#run.nowMs, node, text, isLandmark: false, sent: [], outputs: [], ...details })
+    return this.breakpoint?.serial === serial ? this.breakpoint.pause : enterDirectly
+  }
+
+  /** Sets a flag of the current step. */
+  markStep(flag: 'isLandmark' | 'isNotable'): void {
+    if (this.currentStep !== undefined) this.currentStep[flag] = true
+  }
+
+  addOutput(kind: LoggedStep['outputs'][number][0], value: unknown): void {
+    this.currentStep?.outputs.push([kind, snapshotValue(value)])
+    if (kind === 'result') this.markStep('isLandmark')
+  }
+
+  addStderr(text: string): void {
+    for (const line of text.split('\n')) if (line.trim() !== '') this.addOutput('console', line.trimEnd())
+  }
+
+  addSend({ from, to, content, segment, source }: SentMessage): LoggedMessage {
+    const logged = {
+      from,
+      to,
+      content: snapshotValue(content),
+      segment,
+      [sourceLine]: segment ? undefined : (source ?? this.locateSender()),
+    }
+    this.currentStep?.sent.push(logged)
+    return logged
+  }
+
+  addFault(fault: PlannedFault): void {
+    const isInHandler = fault.effects > 0
+    if (fault.kind === 'crash') {
+      if (isInHandler) this.markStep('isLandmark')
+      this.beginStep(fault.node, isInHandler ? 'crashes in that handler' : 'crashes', { isLandmark: true })
+      return
+    }
+    // Only a crash ends the handler that it interrupts. Otherwise the handler's step must remain the current one.
+    const interrupted = isInHandler ? this.steps.splice(-1) : []
+    this.beginStep(null, describeFault(fault, this.#run), { isLandmark: true })
+    this.steps.push(...interrupted)
+  }
+
+  addRequest(request: Omit<LoggedRequest, 'atMs' | 'serial'>): void {
+    this.#requests.push({ ...request, atMs: this.#run.nowMs, serial: this.currentStep?.serial ?? 0 })
+  }
+
+  /** Returns the requests that should have had their responses by now. */
+  listUnanswered(): LoggedRequest[] {
+    this.#requests = this.#requests.filter(({ isAwaited }) => isAwaited())
+    return this.#requests.filter(({ atMs }) => this.#run.isOverdue(atMs))
+  }
+
+  /** Returns the line of code that is sending a message, unless the log omits it. */
+  locateSender(): string | undefined {
+    return this.#omitsSources ? undefined : locateCaller()
+  }
 }
 
 /** Formats a virtual time or duration. */
@@ -82,14 +196,15 @@ export function formatMs(ms: number): string {
 export function describeFault(fault: PlannedFault, names: NodeNames): string {
   const { rate, amountMs, effects, lagMs } = fault
   const node = names.nameOf(fault.node)
-  const messages = `${rate === 1 ? 'all' : `${100 * rate}% of the`} messages${describeLinks(fault, names)}`
+  const whole = fault.kind === 'partition' ? 'new' : 'all'
+  const messages = `${rate === 1 ? whole : `${100 * rate}% of the`} messages${describeLinks(fault, names)}`
   const silence = fault.isSilent ? ' without closing its connections' : ''
   const what = match(fault.kind)
     .with('crash', () => `${node} crashes${effects > 0 && lagMs === 0 ? ' in the middle of a handler' : ''}${silence}, and is down`)
     .with('stop', () => `${node} is stopped with SIGTERM, and after its exit is down`)
     .with('pause', () => `${node} ${effects > 0 && lagMs === 0 ? 'finishes its handler, and ' : ''}is paused`)
     .with('skew', () => `the clock of ${node} is ${formatMs(Math.abs(amountMs))} ${amountMs < 0 ? 'behind' : 'ahead'}`)
-    .with('partition', () => `a partition blocks ${messages.replace('all', 'new')}`)
+    .with('partition', () => `a partition blocks ${messages}`)
     .with('drop', () => `${messages} are dropped`)
     .with('halfOpen', () => `${messages} are lost, and their connections die silently,`)
     .with('duplicate', () => `${messages} are duplicated`)
@@ -104,7 +219,7 @@ function describeLinks(fault: PlannedFault, names: NodeNames): string {
   const [near, far] = ['near', 'far'].map((side) => {
     const members = [...new Array(nodes).keys()].filter((node) => sideOf(fault, node, nodes) === side)
     const text = members.map((node) => names.nameOf(node)).join(', ')
-    return members.length > 1 && text.startsWith('node ') ? `nodes ${members.join(', ')}` : text
+    return members.length > 1 && names.roles === undefined ? `nodes ${members.join(', ')}` : text
   })
   return { both: ` between ${near} and ${far}`, out: ` from ${near} to ${far}`, in: ` from ${far} to ${near}` }[fault.direction]
 }

@@ -16,8 +16,8 @@ interface RecoveryHooks {
   schedule(atMs: number, run: () => void): void
   /** Returns whether a program has been asked to stop, and has not yet exited. */
   isShuttingDown(): boolean
-  /** Returns what is still wrong, or `null` once the cluster has recovered. */
-  checkRecovery(): ClusterViolation | null
+  /** See `ClusterWorkload.checkRecovery`. */
+  checkRecovery(isLate: boolean): ClusterViolation | null
   /** Called when the quiet period ends. No further fault may begin. */
   onQuiet(): void
 }
@@ -31,6 +31,8 @@ interface SystemTimer {
 
 /** Recovery may take this long, and this many times the longest timer. Deadlines that are compared with a clock never appear as timers. */
 const patience = { minMs: 60_000, timers: 40 } as const
+/** The share of the time for recovery after which a poll is one of the last three or four. */
+const lateShare = 0.8
 /** The least interval at which the simulator looks whether a program has finished shutting down. */
 const shutdownPollMs = 100
 
@@ -91,7 +93,7 @@ export class RecoveryWatch {
       this.awaitQuiet()
       return
     }
-    this.#unrecovered = this.#hooks.checkRecovery()
+    this.#unrecovered = this.#hooks.checkRecovery(this.#run.nowMs - healedMs >= lateShare * limitMs)
     const waitedMs = this.#run.nowMs - this.#healedMs
     const extensionMs = graceMs ?? (waitedMs >= limitMs ? this.#measureGrace() : undefined)
     const leftMs = limitMs + (extensionMs ?? 0) - waitedMs

@@ -9,6 +9,7 @@
 import { sortBy } from '../../core/collections.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Json } from '../../core/json.ts'
+import type { RunLog } from './log.ts'
 import { formatMs, type LoggedSegment } from './log.ts'
 import type { OrderedChannel } from './network.ts'
 import type { MessageStep, PlannedFault, SteeredStep } from './plan.ts'
@@ -38,7 +39,7 @@ export interface HeldTimer extends PendingTimer {
   dueMs: number
   /** Whether `advance` passes over the timer. A run in which this is set has no replay string either. */
   isWithheld?: boolean
-  /** The simulator's `stepCount` when the timer was started. */
+  /** The log's `stepCount` when the timer was started. */
   readonly stepCount: number
   /** The time at which it is due by its node's `elapsedMs`, which orders the node's timers. */
   readonly rankMs: number
@@ -52,8 +53,6 @@ interface TimerQueue {
   elapsedMs: number
 }
 
-/** The TCP segments that carry no data. */
-const controlLabels: readonly string[] = ['SYN', 'SYN-ACK', 'ACK', 'FIN', 'RST']
 /** The number of timers after which `advance` gives up on a node that only ticks. */
 export const defaultMaxTimers = 1000
 /** The longest time for the I/O of one step. It ends a step in which a node polls with `setImmediate`. */
@@ -211,7 +210,7 @@ export class Steering implements EventHolder {
     this.#sendCount++
     const event = this.simulator.eventCount
     const previous = segment && this.#messages.findLast((message) => message.channel === channel)
-    if (segment !== undefined && controlLabels.includes(segment.label)) {
+    if (segment?.control !== undefined) {
       if (previous === undefined) arrive('deliver')
       else previous.arrivals.push(arrive)
     } else if (segment !== undefined && previous?.event === event) {
@@ -236,8 +235,8 @@ export class Steering implements EventHolder {
       return node.schedule(delayMs, text, fire, hasRef)
     }
     const { timers, elapsedMs } = this.#queueOf(node)
-    const { nowMs, stepCount } = this.simulator
-    const held: HeldTimer = { ...timer, stepCount, dueMs: nowMs + delayMs, rankMs: elapsedMs + delayMs }
+    const { nowMs, log } = this.simulator
+    const held: HeldTimer = { ...timer, stepCount: log?.stepCount ?? 0, dueMs: nowMs + delayMs, rankMs: elapsedMs + delayMs }
     timers.add(held)
     return () => {
       timers.delete(held)
@@ -295,12 +294,12 @@ export class Steering implements EventHolder {
     ;[this.#waitedMs, this.#periodMs] = [0, 0]
     await begin()
     await (step !== null && 'overlaps' in step ? simulator.runEvents(simulator.nowMs) : this.#settle())
-    if (simulator.log !== null) this.#measureHolds()
+    if (simulator.log !== null) this.#measureHolds(simulator.log)
     return this.#messages.filter(({ sentIn }) => sentIn === this.steps.length)
   }
 
-  #measureHolds(): void {
-    const { nowMs, longestHoldsMs: longest } = this.simulator
+  #measureHolds({ longestHoldsMs: longest }: RunLog): void {
+    const { nowMs } = this.simulator
     longest.message = Math.max(longest.message, nowMs - (this.#messages[0]?.sentMs ?? nowMs))
     for (const [node, { timers }] of this.#queues)
       if (node.isAlive) for (const { dueMs } of timers) longest.timer = Math.max(longest.timer, nowMs - dueMs)

@@ -55,7 +55,7 @@ export class Mount {
     if (node.isAlive)
       node.onStop(() => {
         if (node.hasExited) storage.journal.syncAll()
-        for (const loss of storage.journal.crash(createStream(streams.crash))) node.simulator.logOutput('disk', loss)
+        for (const loss of storage.journal.crash(createStream(streams.crash))) node.simulator.log?.addOutput('disk', loss)
       })
   }
 
@@ -114,7 +114,7 @@ export class Mount {
     wrapCall(core, 'write', (write) => (fd, buffer, offset = 0, length = buffer.length - offset, requested = null) => {
       const bytes = Buffer.from(buffer.subarray(offset, offset + length))
       if (isConsole(fd)) {
-        if (this.node.isAlive) this.node.simulator.logStderr(bytes.toString())
+        if (this.node.isAlive) this.node.simulator.log?.addStderr(bytes.toString())
         return length
       }
       const { link, node, flags, position: current } = core.getFileByFdOrThrow(fd, 'write')
@@ -174,7 +174,7 @@ export class Mount {
     const { simulator } = node
     if (node === simulator.observer || !node.beginEffect()) return null
     const text = simulator.log === null ? '' : describe()
-    simulator.logOutput('disk', text)
+    simulator.log?.addOutput('disk', text)
     return text
   }
 

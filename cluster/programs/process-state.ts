@@ -109,7 +109,7 @@ export class ProcessStates {
       env,
       argv: [process.execPath, ...args],
       get pid(): number {
-        if (isReuseUnreported) node.simulator.logOutput('console', '(process.pid is the same as before the restart)')
+        if (isReuseUnreported) node.simulator.log?.addOutput('console', '(process.pid is the same as before the restart)')
         isReuseUnreported = false
         return 1000 * (node.id + 1) + idOffset
       },

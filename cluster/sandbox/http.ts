@@ -63,13 +63,13 @@ export function simulateHttp(patches: Patches): void {
 
 /** Records the calling line of code as the writer of a request or response, if the run has a log. */
 export function recordWriter({ simulator }: Incarnation, message: http.OutgoingMessage): void {
-  const line = simulator.locateSender()
+  const line = simulator.log?.locateSender()
   if (line !== undefined) sourceLines.set(message, line)
 }
 
 /** Returns the line of code whose data is being written to a socket. */
 export function locateWriter({ simulator }: Incarnation, socket: HttpSocket): string | undefined {
-  return sourceLines.get(socket._httpMessage ?? socket) ?? simulator.locateSender()
+  return sourceLines.get(socket._httpMessage ?? socket) ?? simulator.log?.locateSender()
 }
 
 /**

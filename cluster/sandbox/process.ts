@@ -28,7 +28,7 @@ const queryMethods = ['listeners', 'rawListeners', 'listenerCount', 'eventNames'
 /** Sends a node's output to the log of its run, and keeps the node from ending, signalling or listening to a real process. */
 export function simulateProcess(patches: Patches): void {
   const print = ({ isAlive, simulator }: Incarnation, ...args: unknown[]): void => {
-    if (isAlive && simulator.log !== null) simulator.logOutput('console', format(...args).trimEnd())
+    if (isAlive) simulator.log?.addOutput('console', format(...args).trimEnd())
   }
   simulateMethods(patches, console, fillRecord(['log', 'info', 'warn', 'error', 'debug', 'trace', 'dir', 'table'], print))
   for (const stream of [process.stdout, process.stderr])

@@ -60,15 +60,14 @@ export class ProgramProcess {
 
   /** Whether the program's event loop is empty, and the test has no further use for its exports. */
   get #isIdle(): boolean {
-    const { simulator, isAlive, isStopping } = this.#node
+    const { isAlive, isStopping } = this.#node
     const mayExit = this.need === 'nothing' || isStopping || Boolean(this.#exitCode)
-    return mayExit && isAlive && !simulator.hasWork(this.#node)
+    return mayExit && isAlive && !this.#node.hasWork()
   }
 
   /** Whether the program would have exited in Node, and is up only so that properties can read its exports. */
   get isDormant(): boolean {
-    const { simulator } = this.#node
-    return this.need === 'exports' && !simulator.hasWork(this.#node)
+    return this.need === 'exports' && !this.#node.hasWork()
   }
 
   /** Lends `process.exitCode`, which cannot be redefined, to the program for one event. Returns a function that takes it back. */
@@ -121,7 +120,7 @@ export class ProgramProcess {
     this.#noteSignal(name)
     if (hasListener)
       this.#node.schedule(0, `receives ${name}`, () => {
-        this.#node.simulator.markStepNotable()
+        this.#node.simulator.log?.markStep('isNotable')
         this.listeners.emit(name, name, number)
       })
     else this.terminate(name)

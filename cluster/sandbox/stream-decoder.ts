@@ -10,6 +10,8 @@ import { formatBinary, isText, snapshotValue } from '../engine/values.ts'
 type Parser<Result = void> = Generator<void, Result>
 
 const startLinePattern = /^(?:([A-Z-]+ \S+) HTTP\/1\.[01]\r\n|HTTP\/1\.[01] (\d{3}))/
+/** Matches the status of an HTTP response, unless it is an interim one such as 100. */
+const finalStatusPattern = /^(101|[2-9]\d\d)$/
 const maxShownBytes = 4096
 /** The length up to which a redacted body is read. It is enough for a secret that begins in the shown part, such as a private key. */
 const maxReadBytes = maxShownBytes + 8192
@@ -141,7 +143,8 @@ export class StreamDecoder {
     message.event = this.#event
     const body = message.placeholder ?? formatBody(message.redacted)
     this.#segment.label = `part of ${message.title || 'a message'}`
-    this.#segment.messages.push({ text: `${message.title} ${body}`.trim() || '(blank)', [sourceLine]: message.source })
+    const text = `${message.title} ${body}`.trim() || '(blank)'
+    this.#segment.messages.push({ text, isFinalResponse: finalStatusPattern.test(message.title), [sourceLine]: message.source })
   }
 
   *#awaitBytes(count: number): Parser {

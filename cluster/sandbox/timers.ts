@@ -39,7 +39,8 @@ class NodeTimer extends VirtualTimer {
     const hasRef = (): boolean => this.hasRef()
     const fireUnlessDormant = (): void => {
       if (this.hasRef() || !findProcess(node)?.isDormant) fire()
-      else node.simulator.logOutput('console', '(this unreferenced timer never fires, because the process has nothing else to wait for)')
+      else
+        node.simulator.log?.addOutput('console', '(this unreferenced timer never fires, because the process has nothing else to wait for)')
     }
     if (delayMs > 0) return node.startTimer(Math.trunc(delayMs), fireUnlessDormant, hasRef)
     return scheduleImmediate(node, 'immediate', fire, hasRef)

@@ -170,7 +170,10 @@ function send(this: Socket, caller: Incarnation, unbound: UnboundAddresses, data
   let isCancelled: boolean | undefined
   const deliver = (receiver: Incarnation): void => {
     if (isCancelled) {
-      node.simulator.logOutput('console', 'This datagram is discarded, because its sender closed the socket before the callback of send.')
+      node.simulator.log?.addOutput(
+        'console',
+        'This datagram is discarded, because its sender closed the socket before the callback of send.',
+      )
       return
     }
     for (const socket of ports.find(receiver, port, address)) {
@@ -179,7 +182,7 @@ function send(this: Socket, caller: Incarnation, unbound: UnboundAddresses, data
       scopes.get(socket)?.runInAsyncScope(() => socket.emit('message', Buffer.from(bytes), sender))
     }
   }
-  const source = node.simulator.locateSender()
+  const source = node.simulator.log?.locateSender()
   const transmit = (): void => {
     for (const to of unbound.route(ports, node, port, address))
       node.simulator.transmit({ from: node.id, to, content: bytes, source, deliver })

@@ -51,7 +51,7 @@ export class Connection implements LockHolder {
     this.#native = native
     if (native.isOpen) this.configure()
     releaseWithNode(node, () => {
-      if ((file?.levelOf(this) ?? 0) >= lockLevels.write) node.simulator.logOutput('disk', 'SQLite rolls back the open transaction')
+      if ((file?.levelOf(this) ?? 0) >= lockLevels.write) node.simulator.log?.addOutput('disk', 'SQLite rolls back the open transaction')
       this.releaseUnused()
     })
   }
@@ -144,10 +144,10 @@ export class Connection implements LockHolder {
       this.#hasWritten = isTransaction && (this.#hasWritten || writes)
       if (verb === 'pragma') this.#native.exec(requiredPragmas)
       if (commits && isOfNodeFile) onCommit()
-      if (isLogged) node.simulator.logOutput('disk', formatSql(statement?.expandedSQL ?? sql))
+      if (isLogged) node.simulator.log?.addOutput('disk', formatSql(statement?.expandedSQL ?? sql))
       return result
     } catch (error) {
-      if (isLogged) node.simulator.logOutput('disk', `${formatSql(sql)} fails: ${Object(error).message}`)
+      if (isLogged) node.simulator.log?.addOutput('disk', `${formatSql(sql)} fails: ${Object(error).message}`)
       throw error
     } finally {
       this.#depth--

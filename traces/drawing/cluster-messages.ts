@@ -90,8 +90,8 @@ function findEffectiveSteps(log: readonly LoggedStep[], endsInViolation: boolean
 }
 
 function describeHandshake({ received }: LoggedStep): string | undefined {
-  const label = received?.segment?.label
-  return label === 'SYN' ? 'accepts a connection' : label === 'SYN-ACK' ? 'is connected' : undefined
+  const control = received?.segment?.control
+  return control === 'SYN' ? 'accepts a connection' : control === 'SYN-ACK' ? 'is connected' : undefined
 }
 
 /**

@@ -126,7 +126,7 @@ export class DriverHost implements NodeHost {
     // Discards the output of earlier runs.
     if (input.do === 'start') logged?.takeStderr()
     const output = this.#driver.step(this.#states[id] ?? unstartedNode, input)
-    simulator.logStderr(logged?.takeStderr() ?? '')
+    simulator.log?.addStderr(logged?.takeStderr() ?? '')
     this.#states[id] = output.id
     return output
   }

@@ -59,7 +59,7 @@ export function runLives(lives: readonly (() => unknown)[], options: LifeOptions
       simulator.close()
       files.throwIfRefused()
       if (simulator.violation !== null) throw simulator.violation.cause
-      const log = simulator.log ?? []
+      const log = simulator.log?.steps ?? []
       outcomes.push({
         result,
         outputs: log.flatMap(({ outputs }) => outputs.map(([, value]) => value)),

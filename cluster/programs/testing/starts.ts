@@ -75,7 +75,7 @@ export function observeStarts(programs: ClusterPrograms, options: StartOptions =
       await host.endRun()
     }
     if (simulator.violation !== null) throw simulator.violation.cause ?? new Error(simulator.violation.message)
-    return { results, events: simulator.log?.map(({ text }) => text) ?? [], host }
+    return { results, events: simulator.log?.steps.map(({ text }) => text) ?? [], host }
   })
 }
 
