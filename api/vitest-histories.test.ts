@@ -54,11 +54,10 @@ describe('the history matchers', () => {
     await expect(calls.client().call('read', null, () => Promise.reject(unreachable))).rejects.toBe(unreachable)
     const transactions = transactionRecorder({ isAbort: () => true })
     await expect(transactions.run('a', () => Promise.reject(unreachable))).rejects.toBe(unreachable)
-    const message = 'no recorded call succeeded, so there is nothing to check'
+    const message = 'was "Error: connection refused"'
     expect(failure(() => expect(calls).toBeLinearizable(register))).toContain(message)
     expect(failure(() => expect(calls).not.toBeLinearizable(register))).toContain(message)
     expect(failure(() => expect(calls).toSatisfy('sequential', register))).toContain(message)
-    expect(failure(() => expect(calls).toKeepInvariant('set'))).toContain(message)
     expect(failure(() => expect(transactions).toBeSerializable())).toContain(message)
     expect(failure(() => expect(transactions).toSatisfyIsolation('read-committed'))).toContain(message)
     expect(failure(() => expect(calls.history).toBeLinearizable(register))).toContain('nothing was checked')
@@ -143,7 +142,7 @@ describe('the history matchers', () => {
     ] as const) {
       const events = [...readAfterWrite(seen), ...readAfterWrite(1).slice(2)]
       expect(events.map((event, index) => ({ ...event, index }))).toBeLinearizable(register, { reading })
-      expect(() => expect(readAfterWrite(seen)).toBeLinearizable(register, { reading })).toThrow('no read succeeded')
+      expect(() => expect(readAfterWrite(seen)).toBeLinearizable(register, { reading })).toThrow('No read succeeded')
     }
     expect(readAfterWrite(1).slice(2)).toBeLinearizable(register, { initial: 1 })
     expect(readAfterWrite(1).slice(2)).toBeLinearizable(register, { reading: { initial: 1 } })

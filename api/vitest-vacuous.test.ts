@@ -36,13 +36,13 @@ describe.each([
     const record = await recordUpdateAndRead('write', 'read', run)
     for (const recorded of [record, record.history])
       for (const assertion of [() => expect(recorded), () => expect(recorded).not]) {
-        expect(() => assertion().toBeLinearizable(register)).toThrow('no read succeeded')
-        expect(() => assertion().toBeSequentiallyConsistent(register)).toThrow('no read succeeded')
-        expect(() => assertion().toSatisfy('causal', register)).toThrow('no read succeeded')
+        expect(() => assertion().toBeLinearizable(register)).toThrow('No read succeeded')
+        expect(() => assertion().toBeSequentiallyConsistent(register)).toThrow('No read succeeded')
+        expect(() => assertion().toSatisfy('causal', register)).toThrow('No read succeeded')
       }
     const items = await recordUpdateAndRead('enqueue', 'dequeue', run)
-    expect(() => expect(items).toBeLinearizable(queue)).toThrow('no read succeeded')
-    expect(verify(record.history, register).warnings).toEqual([expect.stringContaining('no read succeeded')])
+    expect(() => expect(items).toBeLinearizable(queue)).toThrow('No read succeeded')
+    expect(verify(record.history, register)).toMatchObject({ verdict: 'unknown', gaps: [{ name: 'no-reads' }] })
   })
 
   it('the matchers for transactions fail both ways', async () => {
@@ -50,8 +50,8 @@ describe.each([
     await record.run('writer', (t) => t.write('x', 1))
     const reading = record.run('reader', async (t) => t.read('x', await run()))
     if (run !== hanging) await reading.catch(() => {})
-    expect(() => expect(record).toBeSerializable()).toThrow('no read succeeded')
-    expect(() => expect(record).not.toSatisfyIsolation('read-committed')).toThrow('no read succeeded')
+    expect(() => expect(record).toBeSerializable()).toThrow('No read succeeded')
+    expect(() => expect(record).not.toSatisfyIsolation('read-committed')).toThrow('No read succeeded')
   })
 })
 
@@ -63,7 +63,7 @@ it('fails if every write threw, unless a read saw one of them', async () => {
     return record
   }
   const unseen = await recordRead(null)
-  expect(() => expect(unseen).toBeLinearizable(register)).toThrow('no update succeeded')
+  expect(() => expect(unseen).toBeLinearizable(register)).toThrow('No update succeeded')
   expect(await recordRead(1)).toBeLinearizable(register)
 })
 
@@ -115,7 +115,7 @@ describe('a generated property', () => {
   it('fails if no read ever succeeds', { tags: 'slow' }, async () => {
     const commands = { read: fc.constant(null), write: fc.nat() }
     const property = linearizable(register, { commands, system: () => ({ read: throwing, write: () => {} }), errors: () => 'info' })
-    await expect(fc.assert(property)).rejects.toMatchObject({ cause: { message: expect.stringContaining('no read succeeded') } })
+    await expect(fc.assert(property)).rejects.toMatchObject({ cause: { message: expect.stringContaining('No read succeeded') } })
   })
 })
 

@@ -1,5 +1,5 @@
 /**
- * Sends the same histories through every entry point, and requires equal verdicts and warnings. The entry points that sample histories get
+ * Sends the same histories through every entry point, and requires equal verdicts and caveats. The entry points that sample histories get
  * the systems that produced them. The last suite lists the deliberate exceptions.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -12,8 +12,9 @@ import { assertConsistency, assertInvariant, assertLinearizable, assertSerializa
 import { checkCluster } from '../api/cluster.ts'
 import { defineSystem } from '../api/drivers.ts'
 import { linearizable } from '../api/fast-check.ts'
-import { recorder, saveHistory, verifyFile, verifyTransactionsFile, verifyWorkloadFile } from '../api/histories.ts'
+import { recorder, saveHistory, verifyFile, verifyTransactionsFile, verifyWorkloadFile, writeHistory } from '../api/histories.ts'
 import '../api/vitest.ts'
+import { type Caveats, formatCaveats } from '../core/caveats.ts'
 import { checkOperations, checkTransactions } from '../databases/findings.ts'
 import type { TransactionLog } from '../databases/transaction-log.ts'
 import { checkRecordedConsistency, type RecordingVerdict } from '../histories/verdicts/consistency.ts'
@@ -39,7 +40,6 @@ import {
   type WorkloadName,
 } from '../properties/index.ts'
 import { workloads } from '../properties/isolation/workloads/index.ts'
-import { type CaveatKind, isRefutable, toWarnings } from '../properties/review/caveat.ts'
 import { checkRegister } from '../traces/replay/registers/register-plan.ts'
 import type { HistoryFinding } from '../traces/replay/scenario.ts'
 import { checkIsolationLevel } from '../traces/replay/transactions/plan.ts'
@@ -68,10 +68,10 @@ const read = (output: Value, completion: Completion = 'ok'): Call => ['read', nu
 const write = (input: Value, completion: Completion = 'ok', output: Value = null): Call => ['write', input, completion, output]
 const transact = (completion: Completion, ...steps: Value[]): Call => ['txn', steps, completion]
 
-/** Runs a test of a user, and returns whether it passed, the warnings that it printed, and its error. */
+/** Runs a test of a user, and returns whether it passed, the caveats that it printed, and its error. */
 async function runTest(test: () => unknown): Promise<{ passes: boolean; printed: string[]; message: string }> {
   const printed: string[] = []
-  const warn = vi.spyOn(console, 'warn').mockImplementation((line: string) => void printed.push(line.replace(/^.*?: warning: /, '')))
+  const warn = vi.spyOn(console, 'warn').mockImplementation((line: string) => void printed.push(line.replace(/^.*?: /, '')))
   try {
     await test()
     return { passes: true, printed, message: '' }
@@ -85,53 +85,79 @@ async function runTest(test: () => unknown): Promise<{ passes: boolean; printed:
 /** The verdict and caveats of one history, with a method for each way in which an entry point reports them. */
 class Agreement {
   readonly #checked: RecordingVerdict
-  readonly #warnings: readonly string[]
-  readonly #isVacuous: boolean
+  readonly #lines: readonly string[]
+  /** The verdict after the gaps. */
+  readonly #verdict: Verdict
 
-  constructor(checked: RecordingVerdict, verdict: Verdict, kinds: readonly CaveatKind[]) {
-    expect([checked.verdict, checked.caveats.map(({ kind }) => kind)]).toEqual([verdict, kinds])
+  /** @param names the names of the gaps, followed by `untested` or `warning` for each other caveat */
+  constructor(checked: RecordingVerdict, verdict: Verdict, names: readonly string[]) {
+    const { gaps, untested, warnings } = checked.caveats
+    const found = [...gaps.map(({ name }) => name), ...untested.map(() => 'untested'), ...warnings.map(() => 'warning')]
+    expect([checked.verdict, found]).toEqual([verdict, names])
     this.#checked = checked
-    this.#warnings = toWarnings(checked.caveats)
-    this.#isVacuous = verdict === 'holds' && kinds.some((kind) => kind.startsWith('no-'))
+    this.#lines = formatCaveats(checked.caveats)
+    this.#verdict = verdict === 'holds' && gaps.length > 0 ? 'unknown' : verdict
   }
 
-  expectResult({ verdict, warnings = [] }: { verdict?: string | undefined; warnings?: readonly string[] }): void {
-    expect({ verdict, warnings }).toEqual({ verdict: this.#checked.verdict, warnings: this.#warnings })
+  /** The options that accept every gap. */
+  get accepting(): { accept: string[] } {
+    return { accept: this.#checked.caveats.gaps.map(({ name }) => name) }
+  }
+
+  expectResult({ verdict, untested = [], ...caveats }: Caveats & { verdict?: string | undefined }): void {
+    // An undecided level is listed by its name.
+    const lines = formatCaveats({ ...caveats, untested: untested.filter((text) => text.includes(' ')) })
+    expect({ verdict, lines }).toEqual({ verdict: this.#verdict, lines: this.#lines })
   }
 
   async expectTest(test: () => unknown, wanted: Verdict = 'holds'): Promise<void> {
     const { passes, printed, message } = await runTest(test)
-    expect(passes, message).toBe(this.#checked.verdict === wanted && !this.#isVacuous)
-    if (passes) expect(printed).toEqual(this.#warnings)
-    else for (const warning of this.#warnings) expect(printed + message).toContain(warning)
+    expect(passes, message).toBe(this.#verdict === wanted)
+    if (passes) expect(printed).toEqual(this.#lines)
+    else for (const name of this.accepting.accept) expect(message).toContain(name)
+  }
+
+  /** @param test accepts the gaps */
+  async expectAccepted(test: () => unknown): Promise<void> {
+    const { passes, printed } = await runTest(test)
+    expect(passes).toBe(this.#checked.verdict === 'holds')
+    if (passes) for (const name of this.accepting.accept) expect(printed.join()).toContain(`accepted gap: ${name}`)
+  }
+
+  expectCluster({ gaps, summary }: Caveats & { summary: string }): void {
+    expect(gaps).toEqual([])
+    for (const text of this.#checked.caveats.untested) expect(summary).toContain(text)
   }
 
   /** Checks a file with the command, and as a job of a queue worker. */
   async expectCommand(path: string, flags: Readonly<Record<string, string>>): Promise<void> {
-    const argv = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value])
-    const { status, stdout } = await runCli(['verify', path, ...argv, '--json', '--fail-on-warning'])
+    const argv = ['verify', path, '--json', ...Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value])]
+    const { status, stdout } = await runCli(argv)
     this.expectResult(JSON.parse(stdout))
-    expect(status === 0).toBe(this.#checked.verdict === 'holds' && this.#warnings.length === 0)
+    expect(status).toBe({ holds: 0, violated: 1, unknown: 3, inapplicable: 3 }[this.#verdict])
+    if (this.#verdict !== this.#checked.verdict)
+      expect((await runCli([...argv, ...this.accepting.accept.flatMap((name) => ['--accept', name])])).status).toBe(0)
     const options = parseHistoryJobOptions({ ...flags, algorithm: 'auto', time: 60_000 })
     const task = { parts: [{ path, file: path }], flags: options, printing: null, isBrief: false, edition: {} }
     this.expectResult(((await runHistoryJob(task, { cwd: folder } as Io)) as CheckedHistory).document)
   }
 
   expectDatabase({ verdicts, caveats }: ReturnType<typeof checkOperations>): void {
-    const { verdict } = this.#checked
-    expect(Object.values(verdicts)).toEqual([this.#isVacuous || verdict === 'inapplicable' ? 'unknown' : verdict])
-    expect(caveats).toEqual(this.#checked.caveats)
+    expect(Object.values(verdicts)).toEqual([this.#verdict === 'inapplicable' ? 'unknown' : this.#verdict])
+    expect(formatCaveats(caveats)).toEqual(this.#lines)
   }
 
   expectMaelstrom(workload: Workload, history: History<Value>): void {
     const { verdict, checked, review } = workload.check({ history } as ObservedRun, { level: 'serializable' })
-    this.expectResult({ verdict, warnings: toWarnings(review?.caveats ?? []) })
-    if (verdict === 'holds') expect(checked === 0).toBe(this.#isVacuous)
+    const { gaps, untested } = this.#checked.caveats
+    expect({ verdict, ...review }).toMatchObject({ verdict: this.#checked.verdict, gaps, untested })
+    if (verdict === 'holds') expect(checked === 0).toBe(gaps.length > 0)
   }
 
   expectReplay({ violated, text }: HistoryFinding): void {
     expect(violated).toBe(this.#checked.verdict === 'violated')
-    for (const caveat of this.#checked.caveats) expect(text.includes(caveat.text)).toBe(!isRefutable(caveat))
+    for (const scope of this.#checked.caveats.untested) expect(text).toContain(scope)
+    for (const { cause } of this.#checked.caveats.gaps) expect(text).not.toContain(cause)
   }
 }
 
@@ -141,7 +167,7 @@ interface ObjectCase {
   readonly initial?: Value
 }
 
-it.each<[string, Call[], Verdict, CaveatKind[], ObjectCase?]>([
+it.each<[string, Call[], Verdict, string[], ObjectCase?]>([
   ['a read sees a write', [write(1), read(1)], 'holds', []],
   ['a read misses a write', [write(1), read(null)], 'violated', []],
   ['every write fails', [write(1, 'fail'), read(null)], 'holds', ['no-updates']],
@@ -183,17 +209,11 @@ it.each<[string, Call[], Verdict, CaveatKind[], ObjectCase?]>([
     { model: 'set' },
   ],
   ['a counter shows an add that timed out', [['add', 2, 'info'], read(2)], 'holds', [], { model: 'counter' }],
-  ['a write returns a version', [write(1, 'ok', { version: 1 }), read(1)], 'holds', ['ignored-results']],
-  ['an add echoes its argument', [['add', 2, 'ok'], read(2)], 'holds', ['echoed-results'], { model: 'counter' }],
-  ['a read returns an error', [write(1), read({ error: 'busy' })], 'violated', ['returned-refusal']],
-  ['there is one final read', [write(1), read(1)], 'holds', ['uncompared-reads'], { level: 'eventual' }],
-  [
-    'a deleted key reads as 0',
-    [write(1), ['delete', null, 'ok'], read(0)],
-    'violated',
-    ['deleted-as-initial'],
-    { model: 'key-value', initial: 0 },
-  ],
+  ['a write returns a version', [write(1, 'ok', { version: 1 }), read(1)], 'holds', ['untested']],
+  ['an add echoes its argument', [['add', 2, 'ok'], read(2)], 'holds', ['untested'], { model: 'counter' }],
+  ['a read returns an error', [write(1), read({ error: 'busy' })], 'violated', ['warning']],
+  ['there is one final read', [write(1), read(1)], 'holds', ['untested'], { level: 'eventual' }],
+  ['a deleted key reads as 0', [write(1), ['delete', null, 'ok'], read(0)], 'violated', ['warning'], { model: 'key-value', initial: 0 }],
 ])(
   'the entry points for objects agree if %s',
   async (_, calls, verdict, kinds, { model = 'register', level = 'linearizable', ...options } = {}) => {
@@ -201,13 +221,14 @@ it.each<[string, Call[], Verdict, CaveatKind[], ObjectCase?]>([
     const agreement = new Agreement(checkRecordedConsistency(history, level, spec, options), verdict, kinds)
     agreement.expectResult(verify(history, spec, { level, ...options }))
     await agreement.expectTest(() => assertConsistency(history, level, spec, options))
+    await agreement.expectAccepted(() => assertConsistency(history, level, spec, { ...options, ...agreement.accepting }))
     await agreement.expectTest(() => expect(history).toSatisfy(level, spec, options))
     await agreement.expectTest(() => expect(history).not.toSatisfy(level, spec, options), 'violated')
     for (const save of [join(folder, 'objects.jsonl'), join(folder, 'objects.edn')]) {
       checkRecordedConsistency(history, level, spec, { ...options, save }).save()
       for (const stream of level === 'linearizable' ? [false, true] : [false]) {
-        const { results, warnings } = verifyFile(save, { levels: [level], stream })
-        agreement.expectResult({ verdict: results[0]?.verdict, warnings })
+        const { results, ...caveats } = verifyFile(save, { levels: [level], stream })
+        agreement.expectResult({ verdict: results[0]?.verdict, ...caveats })
       }
       await agreement.expectCommand(save, { level })
     }
@@ -224,7 +245,7 @@ const [readNothing, readOne, writeOne] = [
   ['w', 'x', 1],
 ]
 
-it.each<[string, Call[], Verdict, CaveatKind[]]>([
+it.each<[string, Call[], Verdict, string[]]>([
   ['a read sees a write', [transact('ok', writeOne), transact('ok', readOne)], 'holds', []],
   ['a read sees an aborted write', [transact('fail', writeOne), transact('ok', readOne)], 'violated', []],
   ['every writer aborts', [transact('fail', readNothing, writeOne), transact('ok', readNothing)], 'holds', ['no-updates']],
@@ -244,14 +265,15 @@ it.each<[string, Call[], Verdict, CaveatKind[]]>([
   const [history, save, level] = [createHistory(...calls), join(folder, 'transactions.edn'), 'serializable'] as const
   const checked = checkRecordedIsolation(history, level, { save })
   const agreement = new Agreement(checked, verdict, kinds)
-  const direct = verifyIsolation(tableOf(transactionsOf(history)))
-  agreement.expectResult({ verdict: direct.levels[0]?.verdict, warnings: direct.warnings })
+  const direct = verifyIsolation(tableOf(transactionsOf(history)), { levels: [level] })
+  agreement.expectResult({ verdict: direct.levels[0]?.verdict, ...direct })
+  await agreement.expectAccepted(() => assertSerializable(history, agreement.accepting))
   await agreement.expectTest(() => assertSerializable(history))
   await agreement.expectTest(() => expect(history).toBeSerializable())
   await agreement.expectTest(() => expect(history).not.toBeSerializable(), 'violated')
   checked.save()
-  const { result, warnings } = verifyTransactionsFile(save)
-  agreement.expectResult({ verdict: result.levels[0]?.verdict, warnings })
+  const { result, ...caveats } = verifyTransactionsFile(save, { levels: [level] })
+  agreement.expectResult({ verdict: result.levels[0]?.verdict, ...caveats })
   await agreement.expectCommand(save, { level })
   // Generated workloads never declare initial rows.
   if (history[0]?.f === 'init') return
@@ -263,12 +285,13 @@ it.each<[string, Call[], Verdict, CaveatKind[]]>([
 const transfer: Call = ['transfer', { from: 0, to: 1, amount: 1 }, 'info']
 const readGroup = (x: Value): Call => transact('ok', ['r', 'x', x], ['r', 'y', null])
 
-it.each<[WorkloadName, string, Call[], Verdict, CaveatKind[]]>([
+it.each<[WorkloadName, string, Call[], Verdict, string[]]>([
   ['counter', 'an add is lost', [['add', 1, 'ok'], read(0)], 'violated', []],
   ['counter', 'nothing is read', [['add', 1, 'ok']], 'holds', ['no-reads']],
   ['counter', 'every add fails', [['add', 1, 'fail'], read(0)], 'holds', ['no-updates']],
   ['counter', 'a read sees an add that timed out', [['add', 1, 'info'], read(1)], 'holds', []],
-  ['counter', 'a read returns nil', [['add', 1, 'ok'], read(null), read(1)], 'holds', ['tolerated-anomaly']],
+  ['counter', 'a read returns nil after an add', [['add', 1, 'ok'], read(null), read(1)], 'holds', ['unclear-meaning:nil']],
+  ['counter', 'a read returns nil before any add', [read(null), ['add', 1, 'ok'], read(1)], 'holds', ['untested']],
   ['bank', 'every transfer times out unseen', [read([5, 5]), transfer, read([5, 5])], 'holds', ['no-updates']],
   ['bank', 'a read sees a transfer that timed out', [read([5, 5]), transfer, read([4, 6])], 'holds', []],
   ['long-fork', 'every write fails', [transact('fail', writeOne), readGroup(null), readGroup(null)], 'holds', ['no-updates']],
@@ -281,9 +304,10 @@ it.each<[WorkloadName, string, Call[], Verdict, CaveatKind[]]>([
   agreement.expectResult(workloads[model](history))
   await agreement.expectTest(() => assertInvariant(history, model))
   await agreement.expectTest(() => expect(history).toKeepInvariant(model))
+  await agreement.expectAccepted(() => assertInvariant(history, model, agreement.accepting))
   checked.save()
-  const { decision, warnings } = verifyWorkloadFile(save, { model })
-  agreement.expectResult({ verdict: decision.verdict, warnings })
+  const { decision, ...caveats } = verifyWorkloadFile(save, { model })
+  agreement.expectResult({ verdict: decision.verdict, ...caveats })
   await agreement.expectCommand(save, { model, level: 'invariant' })
 })
 
@@ -295,12 +319,12 @@ const refuse = (): never => {
   throw new Error('read-only')
 }
 
-describe.each<[string, string, Update, Verdict, CaveatKind[]]>([
+describe.each<[string, string, Update, Verdict, string[]]>([
   ['is correct', 'register', store, 'holds', []],
   ['loses writes', 'register', () => {}, 'violated', []],
   ['refuses some writes', 'register', (cell, input) => (input % 2 === 0 ? refuse() : store(cell, input)), 'holds', []],
   ['refuses every write', 'register', refuse, 'holds', ['no-updates']],
-  ['returns versions', 'register', (cell, input) => store(cell, input) ?? { version: 1 }, 'holds', ['ignored-results']],
+  ['returns versions', 'register', (cell, input) => store(cell, input) ?? { version: 1 }, 'holds', ['untested']],
   ['returns the argument of add', 'counter', (cell, input) => store(cell, Number(cell.value) + input) ?? input, 'violated', []],
 ])('a system that %s', (_, model, update, verdict, kinds) => {
   const spec = specs.get(model) as Spec
@@ -341,7 +365,7 @@ describe.each<[string, string, Update, Verdict, CaveatKind[]]>([
         checkCluster({ nodes: 1, runs: 10, faults: [], start, calls, errors, consistency: { spec, levels: [level] }, quiet: true })
       if (update === refuse) await expect(check()).rejects.toThrow('write never succeeded')
       else if (verdictAt(level) === 'violated') await expect(check()).rejects.toThrow(`${level} is violated`)
-      else agreement.expectResult({ verdict: 'holds', warnings: (await check()).warnings })
+      else agreement.expectCluster(await check())
     },
   )
 
@@ -352,10 +376,10 @@ describe.each<[string, string, Update, Verdict, CaveatKind[]]>([
     // The search is stricter than the review: it rejects any call that never succeeds, and reports its error.
     if (update === refuse) await expect(check()).rejects.toThrow('write never succeeded')
     else if (verdict === 'violated') await expect(check()).rejects.toThrow('not linearizable')
-    else agreement.expectResult({ verdict: 'holds', warnings: (await check()).warnings })
+    else agreement.expectCluster(await check())
   })
 
-  if (spec === register && !kinds.includes('ignored-results'))
+  if (spec === register && !kinds.includes('untested'))
     it('passes defineSystem only if its writes succeed and are visible', async () => {
       const system = defineSystem({
         model: 'transactions',
@@ -382,11 +406,11 @@ describe('a session guarantee that was not tested', () => {
     expect(verify(history, register, { level: 'monotonic-reads' }).summary).toContain('one failed')
   })
 
-  it('has a warning if the skipped reads of nil violate it', () => {
-    const path = join(folder, 'vanishing.jsonl')
+  it('has a gap if the skipped reads of nil violate it', () => {
+    const path = join(folder, 'vanishing.edn')
     const events = createHistory(write(1), read(1), read(null)).map((event) => ({ ...event, process: Number(event.f === 'read') }))
-    writeFileSync(path, events.map((event) => JSON.stringify(event)).join('\n'))
-    expect(verifyFile(path, { levels: ['monotonic-reads'] }).warnings).toEqual([expect.stringContaining('With --nil value')])
+    writeFileSync(path, writeHistory(events, 'jepsen-edn').replace(/^;.*/, ''))
+    expect(verifyFile(path, { levels: ['monotonic-reads'] }).gaps).toMatchObject([{ name: 'unclear-meaning:nil' }])
   })
 })
 
@@ -407,16 +431,16 @@ describe('the deliberate exceptions', () => {
     for (const stream of [false, true]) expect(verifyFile(path, { stream }).results[0]?.decision).toMatchObject({ limit: 'initial' })
   })
 
-  it('verifyIsolation assumes no earlier rows, and tries no stricter level', () => {
+  it('verifyIsolation assumes no earlier rows, and does not say what a pass reorders', () => {
     const existing = createHistory(transact('ok', readOne))
     expect(verifyIsolation(tableOf(transactionsOf(existing))).levels[0]?.verdict).toBe('violated')
     expect(checkRecordedIsolation(existing, 'serializable').verdict).toBe('unknown')
     const stale = createHistory(transact('ok', writeOne), transact('ok', readNothing))
-    expect(verifyIsolation(tableOf(transactionsOf(stale))).warnings).toEqual([])
-    expect(checkRecordedIsolation(stale, 'serializable').caveats).toMatchObject([{ kind: 'reordering' }])
+    expect(verifyIsolation(tableOf(transactionsOf(stale)), { levels: ['serializable'] }).untested).toEqual([])
+    expect(checkRecordedIsolation(stale, 'serializable').caveats.untested).toEqual([expect.stringContaining('one client')])
   })
 
-  it('a fast-check property only warns of vacuity before its 20th program, since it learns too late which is the last', async () => {
+  it('a fast-check property only mentions vacuity before its 20th program, since it learns too late which is the last', async () => {
     const check = async (numRuns: number, refusedRuns = numRuns): Promise<void> => {
       let runs = 0
       const property = linearizable(register, {
@@ -429,9 +453,9 @@ describe('the deliberate exceptions', () => {
       await fc.assert(property, { numRuns, seed: 1, endOnFailure: true })
       await setImmediate()
     }
-    expect(await runTest(() => check(19))).toMatchObject({ passes: true, printed: [expect.stringContaining('no update succeeded')] })
+    expect(await runTest(() => check(19))).toMatchObject({ passes: true, printed: [expect.stringContaining('No update succeeded')] })
     expect(await runTest(() => check(19, 5))).toMatchObject({ passes: true, printed: [] })
-    expect((await runTest(() => check(20))).message).toContain('no update succeeded')
+    expect((await runTest(() => check(20))).message).toContain('No update succeeded')
   })
 
   it('a generated workload is vacuous even if it has tried no update', () => {
@@ -466,7 +490,9 @@ describe('the deliberate exceptions', () => {
 
   it('only a recorder shows that a call is still pending', async () => {
     const history = createHistory(write(1), read(1), read(1)).slice(0, -1)
-    expect((await runTest(() => assertLinearizable({ history }, register))).printed).toEqual([expect.stringContaining('pending')])
+    expect((await runTest(() => assertLinearizable(Object.assign({ history: [...history] }, { save() {} }), register))).printed).toEqual([
+      expect.stringContaining('pending'),
+    ])
     expect((await runTest(() => assertLinearizable(history, register))).printed).toEqual([])
   })
 })

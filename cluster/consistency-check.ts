@@ -8,8 +8,8 @@ import { copyResult } from '../histories/recording/plain-copy.ts'
 import { type ConsistencyResult, lacksOperations } from '../properties/decision.ts'
 import type { HistoryEvent } from '../properties/history.ts'
 import type { LevelName } from '../properties/levels/names.ts'
-import { noCaveats, toWarnings } from '../properties/review/caveat.ts'
 import type { Review } from '../properties/review/rule.ts'
+import { noCaveats } from '../properties/review/sample.ts'
 import { acknowledgement, list } from '../properties/signature.ts'
 import { reviewHistory } from '../properties/verify.ts'
 import type { CallHistory, CallRecord } from './call-history.ts'
@@ -173,19 +173,18 @@ export class ConsistencyCheck {
     const hasResult = (f: string): boolean => spec.signatures?.[f]?.returns !== acknowledgement
     if (!events.some(({ type, f }) => type === 'ok' && hasResult(f)))
       return { ...noCaveats, hasHeld: false, inapplicable: 'no call returned a value to check' }
-    const { result, caveats, refuted } = this.#review(level, events, 'any')
+    const { result, caveats } = this.#review(level, events, 'any')
     const { decision } = result
     if (decision.verdict === 'violated') {
-      this.warnings = toWarnings(caveats.filter(({ kind }) => kind !== 'returned-refusal'))
+      this.warnings = caveats.warnings
       // The evidence against linearizability has a better sentence, which takes longer to find.
       return { property: level, message: level === 'linearizable' ? '' : decision.sentence }
     }
-    if (decision.verdict === 'holds') return { caveats, refuted, hasHeld: true }
+    if (decision.verdict === 'holds') return { ...caveats, hasHeld: true }
     const reason = decision.verdict === 'unknown' ? decision.reached : decision.reason
     const lacksReads = decision.verdict === 'inapplicable' && !events.some(({ type, f }) => type === 'ok' && spec.observers.has(f))
     return {
-      caveats,
-      refuted,
+      ...caveats,
       hasHeld: false,
       ...(lacksReads || lacksOperations(result) ? { inapplicable: reason } : { undecided: reason }),
     }

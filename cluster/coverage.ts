@@ -4,12 +4,12 @@ import { mergeCaveats } from '../core/caveats.ts'
 import { pick } from '../core/collections.ts'
 import type { Gap } from '../core/gaps.ts'
 import type { LevelName } from '../properties/levels/names.ts'
-import { type CaveatSet, findVacuity, mergeCaveatSets } from '../properties/review/caveat.ts'
+import { findVacuity, mergeSampleCaveats, type SampleCaveats } from '../properties/review/sample.ts'
 import type { ClusterFaultKind } from './engine/plan.ts'
 import { createSample, mergeSamples, type RunSample } from './engine/sample.ts'
 
 /** The evidence for a consistency level in runs without a violation. */
-export interface LevelCoverage extends CaveatSet {
+export interface LevelCoverage extends SampleCaveats {
   /** Whether the level has held in a history that could have violated it. */
   readonly hasHeld: boolean
   /** The reason why the first history that could not have violated the level was of that kind. */
@@ -89,7 +89,7 @@ export function mergeLevels(one: LevelsCoverage, other: LevelsCoverage): LevelsC
       hasHeld: earlier.hasHeld || later.hasHeld,
       inapplicable: earlier.inapplicable ?? later.inapplicable,
       undecided: earlier.undecided ?? later.undecided,
-      ...mergeCaveatSets(earlier, later),
+      ...mergeSampleCaveats(earlier, later),
     }
   }
   return merged
@@ -99,7 +99,7 @@ export function mergeLevels(one: LevelsCoverage, other: LevelsCoverage): LevelsC
 export function explainVacuity(coverage: LevelCoverage | undefined): string | null {
   if (coverage === undefined) return 'no run lasted until the final reads'
   if (!coverage.hasHeld) return coverage.undecided ?? coverage.inapplicable ?? ''
-  return findVacuity(coverage.caveats) === null ? null : 'no read or no update succeeded'
+  return findVacuity(coverage) === undefined ? null : 'no read or no update succeeded'
 }
 
 /** Returns why a level does not count as tested, or `null` if it does. */

@@ -1,9 +1,10 @@
 /** Runs workloads on a database server, and compares the guarantees that they observe with those that the server promises. */
 import { randomBytes } from 'node:crypto'
-import { enforceFailOnWarning, type SharedCheckResult, summarize } from '../core/caveats.ts'
-import { type SharedCheckOptions, sharedOptionRules } from '../core/check-options.ts'
+import { acceptGaps, type Caveats, enforceFailOnWarning, mergeCaveats, type SharedCheckResult, summarize } from '../core/caveats.ts'
+import { type AcceptOptions, acceptRule, type SharedCheckOptions, sharedOptionRules } from '../core/check-options.ts'
 import { clock } from '../core/clock.ts'
 import { isUserError, thrownText, UserError } from '../core/errors.ts'
+import { createGap } from '../core/gaps.ts'
 import { badHistoryOption } from '../core/history-options.ts'
 import { type OptionRules, validateOptions } from '../core/options.ts'
 import { redact, redactUrl } from '../core/redact.ts'
@@ -22,7 +23,7 @@ import { TransactionLog } from './transaction-log.ts'
 import { runAppends, runBookings, runCrash, runDisconnections, runTransfers, runUpserts } from './transaction-workloads.ts'
 
 /** The options of `checkDatabase`. */
-export interface DatabaseCheckOptions extends SharedCheckOptions {
+export interface DatabaseCheckOptions extends SharedCheckOptions, AcceptOptions {
   /** The URL of a replica of the server, from which to read. */
   readonly replica?: string
   /** The number of transactions or operations in each workload, from 20 to 10,000. The default is 200. */
@@ -54,7 +55,7 @@ export interface DatabaseCheckResult extends SharedCheckResult {
   readonly guarantees: readonly DatabaseGuarantee[]
 }
 
-const optionRules: OptionRules<DatabaseCheckOptions> = { replica: true, transactions: true, ...sharedOptionRules }
+const optionRules: OptionRules<DatabaseCheckOptions> = { replica: true, transactions: true, accept: acceptRule, ...sharedOptionRules }
 const transactionCounts = { min: 20, usual: 200, max: 10_000 } as const
 
 const openers: Readonly<Record<string, (setup: DatabaseSetup) => Promise<ScratchDatabase>>> = {
@@ -114,7 +115,7 @@ export async function checkDatabase(target: string, options: DatabaseCheckOption
   const warnings = [...result.warnings, ...problems].map(reword)
   if (result.verdict === 'holds') enforceFailOnWarning('checkDatabase', { warnings }, options)
   const guarantees = result.guarantees.map((one) => (one.note === undefined ? one : { ...one, note: reword(one.note) }))
-  return { ...result, guarantees, ...summarize(describeGuarantees(result).map(reword), { warnings, untested: result.untested }) }
+  return { ...result, guarantees, ...summarize(describeGuarantees(result).map(reword), { ...result, warnings }) }
 }
 
 /** The result of the workloads, before the clean-up adds its warnings. */
@@ -146,7 +147,9 @@ export async function testGuarantees(
   startedMs: number = clock.now(),
 ): Promise<DatabaseOutcome> {
   const guarantees: DatabaseGuarantee[] = []
-  const warnings = new Set<string>()
+  const found: Caveats[] = []
+  /** The verdicts that count, which excludes a guarantee that is unknown only because of an accepted gap. */
+  const verdicts: OracleVerdict[] = []
   let hasFailed = false
   for (const { name, promised, run } of listTests(database)) {
     const createContext = (workload: string): WorkloadContext => ({
@@ -159,11 +162,18 @@ export async function testGuarantees(
       },
     })
     const workloads: DatabaseWorkload[] = []
+    const causes: string[] = []
+    let isUndecided = false
     let note = hasFailed ? 'not run' : undefined
     try {
       for await (const { note: measured, caveats, ...workload } of hasFailed ? [] : run(createContext)) {
         workloads.push(workload)
-        for (const { text } of caveats) warnings.add(`${name}, ${workload.name}: ${text}`)
+        const locate = (text: string): string => `${name}, ${workload.name}: ${text}`
+        found.push({ untested: caveats.untested.map(locate), warnings: caveats.warnings.map(locate) })
+        if (workload.verdicts[promised] === 'unknown') {
+          causes.push(...caveats.gaps.map(({ cause }) => locate(cause)))
+          isUndecided ||= caveats.gaps.length === 0
+        }
         note = measured
       }
     } catch (error) {
@@ -179,6 +189,12 @@ export async function testGuarantees(
     const verdict = combine(promised)
     if (verdict === 'unknown') note ??= 'too few writes took effect, or the check of a history reached its time limit'
     guarantees.push({ name, promised, verdict, observed, workloads, ...(note && { note }) })
+    const cause = lacksOverlap ? `${name}: No transactions overlapped.` : causes[0]
+    const remedy = lacksOverlap ? 'Connect directly, or through a larger pool.' : 'Let the server accept the reads and writes of the test.'
+    const gap =
+      verdict === 'unknown' && !hasFailed && cause !== undefined && createGap('untested-property', { subject: name, cause, remedy })
+    if (gap) found.push({ gaps: [gap] })
+    verdicts.push(gap && !isUndecided && options.accept?.includes(gap.name) ? 'holds' : verdict)
   }
   const untested = [
     database.crash === undefined
@@ -186,14 +202,9 @@ export async function testGuarantees(
       : 'power loss, because killing the server spares the cache of the operating system',
     ...(database.connectReplica === undefined ? ['replica reads, because no replica was given'] : []),
   ]
-  return {
-    database: database.name,
-    verdict: worstVerdict(guarantees.map(({ verdict }) => verdict)),
-    guarantees,
-    gaps: [],
-    untested,
-    warnings: [...database.warnings, ...warnings],
-  }
+  const verdict = worstVerdict(verdicts)
+  const caveats = mergeCaveats([{ untested, warnings: database.warnings }, ...found])
+  return { database: database.name, verdict, guarantees, ...acceptGaps(caveats, options.accept, verdict === 'holds') }
 }
 
 const isolationLevels: readonly IsolationLevel[] = [

@@ -1,5 +1,7 @@
 /** Checks the history of one workload, and explains its anomalies. */
+import { type MergedCaveats, mergeCaveats } from '../core/caveats.ts'
 import { sortBy, uniqBy } from '../core/collections.ts'
+import { createGap } from '../core/gaps.ts'
 import { isList } from '../core/value.ts'
 import { showConsistency } from '../histories/drawing/show-history.ts'
 import type { OracleVerdict } from '../properties/decision.ts'
@@ -10,7 +12,8 @@ import { tableOf, transactionOf } from '../properties/isolation/table/table-buil
 import { isRecorded } from '../properties/isolation/table/transaction-table.ts'
 import { transactionsOf } from '../properties/isolation/table/transactions-of.ts'
 import { reviewIsolation } from '../properties/isolation/verify-isolation.ts'
-import { type Caveat, isVacuousWorkload } from '../properties/review/caveat.ts'
+import { listCaveats, type Review } from '../properties/review/rule.ts'
+import { isVacuousWorkload } from '../properties/review/sample.ts'
 import { reviewHistory } from '../properties/verify.ts'
 import type { TransactionLog } from './transaction-log.ts'
 
@@ -37,9 +40,9 @@ export interface DatabaseWorkload {
   readonly anomalies: readonly DatabaseAnomaly[]
 }
 
-/** A workload with the caveats of its verdicts, which become warnings of the whole check. */
+/** A workload with the caveats of its verdicts. If it has a gap, none of them is `holds`. */
 export interface ReviewedWorkload extends DatabaseWorkload {
-  readonly caveats: readonly Caveat[]
+  readonly caveats: MergedCaveats
 }
 
 /** The time limit for checking a history. The search for a version order can take exponential time. */
@@ -52,7 +55,8 @@ export function checkTransactions(
   promised: IsolationLevel,
 ): ReviewedWorkload {
   const { history } = log
-  const { result, caveats, refuted } = reviewIsolation(tableOf(transactionsOf(history)), { levels, anomalies: true, timeMs })
+  const review = reviewIsolation(tableOf(transactionsOf(history)), { levels, anomalies: true, timeMs })
+  const { result } = review
   // Cycles through session or real-time order violate only the variants of the levels.
   const named = result.anomalies.filter((anomaly) => !/-(session|realtime)$/.test(anomaly.name))
   const smallest = uniqBy(
@@ -71,7 +75,7 @@ export function checkTransactions(
   // Workloads on lists end with a read of all keys. The levels allow it to be stale, but it has tested nothing unless it sees a write.
   const committed = history.flatMap(({ type, value }) => (type === 'ok' ? (value as Value[][]) : []))
   const isUnseen = isListAppend && !committed.some(([f, , list]) => f === 'r' && isList(list) && list.length > 0)
-  const isVacuous = isUnseen || isVacuousWorkload({ caveats, refuted })
+  const caveats = listWorkloadCaveats(review, isUnseen)
   return {
     name,
     model: isListAppend ? 'list-append' : 'rw-register',
@@ -79,7 +83,7 @@ export function checkTransactions(
     caveats,
     completed: result.transactions.committed,
     overlapping: log.overlapCount,
-    verdicts: Object.fromEntries(result.levels.map(({ level, verdict }) => [level, toOracleVerdict(verdict, isVacuous)])),
+    verdicts: Object.fromEntries(result.levels.map(({ level, verdict }) => [level, toOracleVerdict(verdict, caveats)])),
     anomalies: proofs.map((evidence) => ({
       name: evidence.name,
       breaksPromise: broken.includes(evidence),
@@ -97,24 +101,31 @@ export function checkOperations(
 ): ReviewedWorkload {
   const reviews = levels.map((level) => reviewHistory(history, spec, { level, timeMs, reading: { nil: 'value' } }))
   const results = reviews.map(({ result }) => result)
-  const caveats = reviews.flatMap((review) => review.caveats)
+  const caveats = mergeCaveats(reviews.map((review) => listWorkloadCaveats(review, false)))
   return {
     name,
     model: spec.name,
     history,
     caveats,
     completed: history.filter(({ type }) => type === 'ok').length,
-    verdicts: Object.fromEntries(
-      reviews.map(({ result, ...review }) => [result.level, toOracleVerdict(result.verdict, isVacuousWorkload(review))]),
-    ),
+    verdicts: Object.fromEntries(results.map(({ level, verdict }) => [level, toOracleVerdict(verdict, caveats)])),
     anomalies: results
       .filter(({ verdict }) => verdict === 'violated')
       .map((one) => ({ name: `not ${one.level}`, breaksPromise: one.level === promised, proof: showConsistency(one) })),
   }
 }
 
-function toOracleVerdict(verdict: OracleVerdict | 'inapplicable', isVacuous: boolean): OracleVerdict {
-  return verdict === 'inapplicable' || (verdict === 'holds' && isVacuous) ? 'unknown' : verdict
+/** @param isUnseen whether no read saw a write, although the workload makes sure that one can */
+function listWorkloadCaveats(review: Review<unknown>, isUnseen: boolean): MergedCaveats {
+  const caveats = listCaveats(review)
+  // A workload without a successful read is either violated, or has a gap already.
+  const isVacuous = isUnseen || (review.caveats.closed.includes('no-reads') && isVacuousWorkload(review.caveats))
+  if (!isVacuous || caveats.gaps.length > 0) return caveats
+  return { ...caveats, gaps: [createGap('no-updates', { cause: 'No read saw an update.' })] }
+}
+
+function toOracleVerdict(verdict: OracleVerdict | 'inapplicable', { gaps }: MergedCaveats): OracleVerdict {
+  return verdict === 'inapplicable' || (verdict === 'holds' && gaps.length > 0) ? 'unknown' : verdict
 }
 
 function formatProof({ explanation, labels: cast, facts: { table } }: IsolationEvidence, log: TransactionLog): string {

@@ -33,7 +33,8 @@ function verdictOf(text: string, options: VerifyFileOptions = {}): string {
 }
 
 function warningsOf(text: string, options: VerifyFileOptions = {}): readonly string[] {
-  return verifyFile(save(text), { file: 'h', ...options }).warnings
+  const { untested, warnings } = verifyFile(save(text), { file: 'h', ...options })
+  return [...untested, ...warnings]
 }
 
 const jsonLines = (...records: readonly object[]): string => records.map((record) => `${JSON.stringify(record)}\n`).join('')
@@ -87,15 +88,16 @@ describe('a field that reports the outcome', () => {
     expect(() => verifyTransactionsFile(save(events(['txn', [['w', 'x', 1]], { committed: false }])))).toThrow('the field "committed"')
   })
 
-  it('makes a read of null count, although nil is unknown by default', () => {
-    const lost = (fields: object): string => verdictOf(events(['write', 1, {}], ['read', null, fields]))
+  it('makes a read of null count, even if nil is unknown', () => {
+    const lost = (fields: object): string =>
+      verdictOf(events(['write', 1, {}], ['read', null, fields]), { reading: { nil: 'unknown' }, accept: ['no-reads'] })
     expect([lost({}), lost({ found: false }), lost({ value: '', error: 'ErrNoKey' })]).toEqual(['holds', 'violated', 'violated'])
     expect(lost({ value: 1, found: false })).toContain('its field found indicates a missing value')
   })
 
   it('rejects a failed read of a missing key only if the verdict depends on it', () => {
     const missing = ['read', null, { type: 'fail', error: 'not found' }] as const
-    expect(verdictOf(events(missing, ['write', 1, {}]))).toBe('holds')
+    expect(verdictOf(events(missing, ['write', 1, {}]), { accept: ['no-reads'] })).toBe('holds')
     expect(verdictOf(events(['write', 1, {}], missing))).toMatch(/^h:4: the verdict depends on whether a read that failed with error: /)
   })
 
@@ -124,7 +126,7 @@ describe('a field that reports the outcome', () => {
     },
   )
 
-  it('of Porcupine makes an operation indeterminate, with a warning', () => {
+  it('of Porcupine makes an operation indeterminate, which the scope says', () => {
     const text = porcupine(['put', 'a', { status: 'ok' }], ['put', 'b', { status: 'timeout' }], ['get', '', { value: 'a' }])
     expect([verdictOf(text), warningsOf(text)]).toEqual(['holds', [expect.stringContaining('status: timeout at h:2')]])
     expect(verdictOf(porcupine(['put', 'a', { Err: 0 }], ['get', '', { Value: '', Err: 0 }]))).toBe('violated')
@@ -212,7 +214,7 @@ describe('a field that may decide the verdict', () => {
 
   it('is rejected if it is a constant time that hides a violation', () => {
     expect(verdictOf(stale({ value: 1 }, { time: 0 }))).toContain('the field time, which is the same in every event')
-    expect(verdictOf(stale({ value: 2 }, { time: 0 }))).toBe('holds')
+    expect(verdictOf(stale({ value: 2 }, { time: 0 }), { accept: ['unordered-calls'] })).toBe('holds')
   })
 
   it('is rejected if it is an index that contradicts the times', () => {
@@ -222,8 +224,9 @@ describe('a field that may decide the verdict', () => {
   })
 
   it('is rejected if it holds the result of reads whose value is null', () => {
+    const skipsNil: VerifyFileOptions = { reading: { nil: 'unknown' }, accept: ['no-reads'] }
     expect(verdictOf(stale({ got: 1 }))).toContain('the field got is the result of read')
-    expect([stale({ got: 2 }), stale({ latency: 1 }), stale({}, { lane: 1 })].map((text) => verdictOf(text))).toEqual([
+    expect([stale({ got: 2 }), stale({ latency: 1 }), stale({}, { lane: 1 })].map((text) => verdictOf(text, skipsNil))).toEqual([
       'holds',
       'holds',
       'holds',
@@ -295,8 +298,15 @@ describe('a field that may decide the verdict', () => {
   })
 })
 
-it('warns if every read returned nil and was left out', () => {
-  expect(warningsOf(events(['read', null, {}], ['write', 1, {}]))).toEqual([expect.stringContaining('every completed read returned nil')])
+it('reads null in JSON as a value if that decides the verdict, and lets a completion supply the argument otherwise', () => {
+  const [read, write] = [
+    ['read', null, {}],
+    ['write', 1, {}],
+  ] as const
+  expect([verdictOf(events(read, write)), verdictOf(events(write, ['read', 1, {}], read))]).toEqual(['holds', 'violated'])
+  expect(verdictOf(events(read, ['write', null, { value: 1 }], ['read', 1, {}]))).toBe('holds')
+  const { gaps } = verifyFile(save(events(read, write)), { reading: { nil: 'unknown' } })
+  expect(gaps).toMatchObject([{ name: 'no-reads', cause: expect.stringContaining('every completed read returned nil') }])
 })
 
 describe('the values that writes return', () => {
@@ -315,7 +325,7 @@ describe('the values that writes return', () => {
   })
 
   it.each([[['STORED', 'STORED', 'STORED']], [[1, 1, 1]], [[2, 3, 4]], [[170, 205, 311]], [[{ revision: 4 }, { revision: 7 }]]])(
-    'get a warning if they are acknowledgements or versions: %j',
+    'are stated as untested if they are acknowledgements or versions: %j',
     (results) => {
       expect([verdictOf(puts(...results)), warningsOf(puts(...results))]).toEqual(['holds', [expect.stringContaining('were not checked')]])
     },
@@ -341,9 +351,9 @@ describe('the result convention', () => {
     )
   })
 
-  it('is echoes, with a warning, if every result is one and none is marked as observed', () => {
+  it('is echoes, which the scope says, if every result is one and none is marked as observed', () => {
     expect(verdictOf(adds(1, 1, 1), as(counter))).toBe('holds')
-    expect(warningsOf(adds(1, 1, 1), as(counter))).toEqual([expect.stringContaining('treated as echoes')])
+    expect(warningsOf(adds(1, 1, 1), as(counter))).toEqual([expect.stringContaining('echo its arguments')])
     expect(verdictOf(events(['add', 1, {}], ['add', 1, { observed: true }]), as(counter))).toBe('violated')
   })
 })

@@ -125,26 +125,27 @@ describe('a custom specification', () => {
   it('does not pass with a refusal that it rules out', () => {
     const text = (amount: number): string => csv('op,value,status', 'deposit,9,ok', `withdraw,${amount},insufficient funds`)
     expect(verdictOf(text(20), account)).toBe('holds')
-    expect(verdictOf(text(5), account)).toContain('add --fail withdraw=observed')
-    expect(verdictOf(text(5), account, { reading: { fail: { withdraw: 'observed' } } })).toBe('violated')
+    expect(verdictOf(text(5), account)).toBe('violated')
     expect(verdictOf(text(5), account, { reading: { fail: { withdraw: 'did-not-happen' } } })).toBe('holds')
   })
 
   it('does not pass with a failure in a table, even if no run shows a refusal', () => {
-    expect(verdictOf(csv('op,value,status', 'close,,conflict', 'deposit,9,ok'), account)).toContain('--fail close=observed')
+    expect(verdictOf(csv('op,value,status', 'close,,conflict', 'deposit,9,ok'), account)).toBe('violated')
     const text = csv('op,value,status', 'deposit,9,conflict', 'balance,0,ok')
     expect(verdictOf(text, account)).toContain('add --fail deposit=observed to check them, or --fail deposit=did-not-happen')
-    expect(verdictOf(text, account, { reading: { fail: { deposit: 'did-not-happen' } } })).toBe('holds')
-    expect(verdictOf(text.replace('conflict', 'connection refused'), account, mapped('failures=fail'))).toBe('holds')
+    expect(verdictOf(text, account, { reading: { fail: { deposit: 'did-not-happen' } }, accept: ['no-updates'] })).toBe('holds')
+    expect(verdictOf(text.replace('conflict', 'connection refused'), account, { ...mapped('failures=fail'), accept: ['no-updates'] })).toBe(
+      'holds',
+    )
   })
 
-  it("gets a warning about such a refusal in Jepsen's formats, which define failures", () => {
+  it("has such a refusal checked in Jepsen's formats too, and names the option that omits it", () => {
     const events = [
       ['deposit', 'ok'],
       ['withdraw', 'fail'],
     ].flatMap(([f, end]) => ['invoke', end].map((type) => ({ process: 0, type, f, value: 5 })))
     const { results, warnings } = verifyFile(save(jsonLines(...events)), { spec: account as unknown as Spec })
-    expect([results[0]?.verdict, warnings]).toEqual(['holds', [expect.stringContaining('--fail withdraw=observed')]])
+    expect([results[0]?.verdict, warnings]).toEqual(['violated', [expect.stringContaining('--fail withdraw=did-not-happen')]])
   })
 })
 
@@ -162,7 +163,7 @@ describe('decode', () => {
     const refused = (amount: number): object => ({ who: 1, did: ['withdraw', amount], span: [3, 4], said: 'no' })
     expect(verdictOf(jsonLines(refused(20), { did: ['note'] }, first), spec)).toBe('holds')
     expect(verdictOf(jsonLines(refused(5), first), spec)).toBe('violated')
-    expect(verdictOf(jsonLines(refused(5), { ...first, span: [1, null] }), spec)).toBe('holds')
+    expect(verdictOf(jsonLines(refused(5), { ...first, span: [1, null] }), spec, { accept: ['no-updates'] })).toBe('holds')
   })
 
   it('orders overlapping operations for a streamed check', () => {

@@ -40,6 +40,8 @@ export interface HistoryEvent<V = unknown> {
    * field, even with the value false, only the reads for which it is true are final.
    */
   readonly final?: boolean
+  /** The name and message of the error that ended a call in `fail` or `info`. It only explains a gap, and is not saved to files. */
+  readonly error?: string
 }
 
 /** The invocations and completions that clients observed, in the order in which they happened. */
@@ -123,8 +125,11 @@ export function pairEvents(
   return { pairs: pairing.pairs, otherFields }
 }
 
-function copyEvent({ process, clientProcess, type, f, value, key, time, observed, final }: HistoryEvent, index: number): HistoryEvent {
-  const copy: Record<keyof HistoryEvent, unknown> = { index, process, clientProcess, type, f, value, key, time, observed, final }
+function copyEvent(
+  { process, clientProcess, type, f, value, key, time, observed, final, error }: HistoryEvent,
+  index: number,
+): HistoryEvent {
+  const copy: Record<keyof HistoryEvent, unknown> = { index, process, clientProcess, type, f, value, key, time, observed, final, error }
   return copy as HistoryEvent
 }
 
@@ -182,7 +187,7 @@ export function validateEvent(event: HistoryEvent, index: number = event.index, 
   const other = value === undefined ? Object.keys(event).find(isResultField) : undefined
   if (other !== undefined) throw eventError(index, `it has the field ${JSON.stringify(other)} but no value; rename the field to value`)
   for (const name in event) {
-    if (isEventField(name)) continue
+    if (isEventField(name) || (name === 'error' && type !== 'ok')) continue
     otherFields?.add(name)
     if (type !== 'ok') continue
     const field = (event as unknown as Record<string, Value | undefined>)[name] ?? null

@@ -75,30 +75,28 @@ describe('partition', () => {
 })
 
 describe('a specification without partition', () => {
-  it('gets a warning if it reads the key and the history has several', () => {
-    expect(verify(moveThenRead(null), defineFiles()).warnings).toEqual([expect.stringContaining('partition: () => null')])
-    expect(verify(sequence(['save', 'a', 1, null], ['read', 'a', null, 1]), defineFiles()).warnings).toEqual([])
+  it('is refused if it reads the key and the history has several', () => {
+    expect(() => verify(moveThenRead(null), defineFiles())).toThrow('partition: () => null')
+    expect(verify(sequence(['save', 'a', 1, null], ['read', 'a', null, 1]), defineFiles()).verdict).toBe('holds')
   })
 
-  it('gets that warning from verifyOperations and from a stream, whatever the verdict', () => {
-    const warnings = [expect.stringContaining('partition: () => null')]
+  it('is refused by verifyOperations and by a stream, whatever the verdict', () => {
     for (const output of [null, 'x']) {
       const spec = defineFiles()
-      expect(verifyOperations(operationsOf(moveThenRead(output), spec), spec).warnings).toEqual(warnings)
+      expect(() => verifyOperations(operationsOf(moveThenRead(output), spec), spec)).toThrow('partition: () => null')
       const stream = new LinearizabilityStream(defineFiles())
-      for (const event of moveThenRead(output)) stream.push(event)
-      expect(stream.warnings).toEqual(warnings)
+      expect(() => moveThenRead(output).map((event) => stream.push(event))).toThrow('partition: () => null')
     }
   })
 
-  it('gets no warning if it ignores the key', () => {
+  it('is accepted if it ignores the key', () => {
     const spec = defineSpec({
       name: 'cell',
       initial: 0,
       operations: { read: (value, _, { output }) => ({ returns: output ?? value }) },
       observers: ['read'],
     })
-    expect(verify(sequence(['read', 'a', null, 0], ['read', 'b', null, 0]), spec).warnings).toEqual([])
+    expect(verify(sequence(['read', 'a', null, 0], ['read', 'b', null, 0]), spec).verdict).toBe('holds')
   })
 
   it('receives the key of each operation, even if others differ only in it', () => {
@@ -107,6 +105,7 @@ describe('a specification without partition', () => {
       initial: 0,
       operations: { name: (_, __, { key = null }) => ({ returns: key }) },
       observers: ['name'],
+      partition: ({ key = null }) => key,
     })
     expect(streamedVerdict(sequence(['name', 'a', null, 'a'], ['name', 'b', null, 'a']), spec as unknown as Spec)).toBe('violated')
   })

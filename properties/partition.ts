@@ -43,7 +43,7 @@ export function reportedKeyOf(operation: Operation | null | undefined): Value | 
 /** The operations of the specifications that have been seen to read `operation.key`. */
 const keyReaders = new WeakSet<Spec['operations']>()
 
-/** Returns the operation to pass to the specification: one that records a read of its key, if that would call for a warning. */
+/** Returns the operation to pass to the specification: one that records a read of its key, if `requirePartition` needs to know. */
 export function watchKey(operation: Operation, spec: Spec): Operation {
   const { key } = operation
   if (key === undefined || spec.partition !== undefined || keyReaders.has(spec.operations) || !isCustomSpec(spec)) return operation
@@ -57,13 +57,15 @@ export function watchKey(operation: Operation, spec: Spec): Operation {
 }
 
 /**
- * Returns a warning if the specification has read a key and has no `partition`.
+ * Refuses a specification that has read a key and has no `partition`, since its operations may affect other keys.
  * @param objects the number of objects that were checked separately
+ * @throws HistoryError `specification`
  */
-export function describeMissingPartition(spec: Spec, objects: number): string[] {
-  if (objects < 2 || spec.partition !== undefined || !keyReaders.has(spec.operations)) return []
-  return [
-    `${spec.name} reads the key of an operation, but each key was checked separately, so the verdict is wrong if an operation affects ` +
-      'other keys. Add "partition: () => null" to the specification to check all keys together, or "partition: ({ key }) => key" if they are independent.',
-  ]
+export function requirePartition(spec: Spec, objects: number): void {
+  if (objects < 2 || spec.partition !== undefined || !keyReaders.has(spec.operations)) return
+  throw new HistoryError(
+    'specification',
+    `${spec.name} reads the key of an operation, so it must say whether keys affect each other; add "partition: () => null" to check ` +
+      'all keys together, or "partition: ({ key = null }) => key" if they are independent',
+  )
 }

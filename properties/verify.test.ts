@@ -149,7 +149,10 @@ describe('reading options', () => {
     const history = events([0, 'invoke', 'write', 1], [0, 'ok', 'write', 1], [0, 'invoke', 'read'], [0, 'ok', 'read', null])
     expect(verdict(history, {})).toBe('violated')
     expect(verdict(history, { nil: 'value' })).toBe('violated')
-    expect(verdict(history, { nil: 'unknown' })).toBe('holds')
+    expect(verify(history, register, { reading: { nil: 'unknown' }, accept: ['no-reads'] })).toMatchObject({
+      verdict: 'holds',
+      untested: [expect.stringContaining('1 read of nil')],
+    })
   })
 
   it('initial: sets the initial value, and the top-level option overrides it', () => {

@@ -7,8 +7,8 @@
 
 import { type CheckOptions, type CheckResult, check, isModel, type Model, type Verdict } from '../../checker/index.ts'
 import { describeDefaultBounds, describeNeedlessFaults, describeVerdict, probeFaults } from '../../checker/internal.ts'
-import { type Caveats, describeOpenGaps, describeWarningFailure, formatCaveats, printCaveats } from '../../core/caveats.ts'
-import type { SharedCheckOptions } from '../../core/check-options.ts'
+import { acceptGaps, type Caveats, describeOpenGaps, describeWarningFailure, formatCaveats, printCaveats } from '../../core/caveats.ts'
+import type { AcceptOptions, SharedCheckOptions } from '../../core/check-options.ts'
 import { clock } from '../../core/clock.ts'
 import { badArgument } from '../../core/errors.ts'
 import { withPrintedProgress } from '../../core/progress.ts'
@@ -25,7 +25,6 @@ import {
 import { checkRecordedInvariant, type InvariantOptions } from '../../histories/verdicts/invariant.ts'
 import { checkRecordedIsolation, type IsolationMatcherOptions } from '../../histories/verdicts/isolation.ts'
 import type { IsolationLevel, Spec, Value, WorkloadName } from '../../properties/index.ts'
-import { findVacuity, toWarnings } from '../../properties/review/caveat.ts'
 import { minimizationLimits, minimizeFindings, needsMinimization } from '../../traces/document/minimize.ts'
 import { showTrace } from '../../traces/drawing/show.ts'
 import type { FuzzOptions } from '../../traces/fuzz/fuzz.ts'
@@ -151,20 +150,21 @@ function passes(isNegated: boolean, verdict: Verdict, wanted: Verdict): boolean 
   return verdict === wanted || (verdict === 'inconclusive' && isNegated)
 }
 
-/** Converts the verdict on a history to the outcome of an assertion. An unknown, inapplicable or vacuous verdict fails both ways. */
+/** Converts the verdict on a history to the outcome of an assertion. An unknown or inapplicable verdict, or an open gap, fails both ways. */
 function toOutcome(
   isNegated: boolean,
   level: string,
-  { verdict, text, save, caveats }: RecordingVerdict,
-  options: ReportingOptions,
+  { verdict, text, save, caveats: found }: RecordingVerdict,
+  options: ReportingOptions & AcceptOptions,
 ): AssertionOutcome {
-  const [warnings, vacuity] = [toWarnings(caveats), findVacuity(caveats)]
-  const isVacuous = verdict === 'holds' && vacuity !== null
-  const pass = isVacuous ? isNegated : verdict === 'holds' || (verdict !== 'violated' && isNegated)
-  const saved = pass === isNegated || (options.failOnWarning && warnings.length > 0) ? save() : ''
-  if (isVacuous) return { pass, message: () => redact(`nothing was checked; await the calls, or fix their errors\n${vacuity}\n${saved}`) }
+  const caveats = acceptGaps(verdict === 'violated' ? { ...found, gaps: [] } : found, options.accept, verdict === 'holds')
+  const openGaps = describeOpenGaps(caveats)
+  const pass = openGaps === null && verdict === 'holds' ? true : verdict !== 'violated' && isNegated
+  const saved = pass === isNegated || (options.failOnWarning && caveats.warnings.length > 0) ? save() : ''
   const expected = verdict === 'holds' && isNegated ? `expected a history that does not satisfy ${level}, but this one does\n` : ''
-  return applyCaveats(isNegated, level, { pass, message: () => `${expected}${text()}${saved}` }, { warnings }, options)
+  const describe = (): string => (verdict === 'holds' && openGaps !== null ? `? unknown: ${openGaps}\n` : `${expected}${text()}`)
+  if (pass !== isNegated) return applyCaveats(isNegated, level, { pass, message: () => `${describe()}${saved}` }, caveats, options)
+  return { pass, message: () => redact([describe(), ...formatCaveats(caveats).map((line) => `${line}\n`), saved].join('')) }
 }
 
 type ReportingOptions = Pick<SharedCheckOptions, 'failOnWarning' | 'onProgress'>

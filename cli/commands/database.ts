@@ -19,16 +19,17 @@ import { reportHtml } from '../../reports/html/report.ts'
 import { verdictReport } from '../../reports/html/verdict-report.ts'
 import { type Io, textOptionsFor } from '../io.ts'
 import { requireNewFolder, saveText } from '../output/files.ts'
-import { failOnWarningOption, type ResultFlags, reportResult } from '../output/result.ts'
+import { acceptOption, failOnWarningOption, type ResultFlags, reportResult } from '../output/result.ts'
 import { caveatsText } from '../output/warnings.ts'
 import { withProgress } from '../output/with-progress.ts'
 import { integerAtLeast } from '../quantities.ts'
-import type { Command } from './command.ts'
+import { type Command, collect } from './command.ts'
 
 interface Flags extends ResultFlags {
   readonly replica?: string
   readonly transactions?: number
   readonly out?: string
+  readonly accept?: readonly string[]
 }
 
 export const defineDatabase: Command = (command, io, end) => {
@@ -40,6 +41,7 @@ export const defineDatabase: Command = (command, io, end) => {
       "save proofs, histories and reports of anomalies in a new folder inside this one (default: the system's temporary folder)",
     )
     .option('--json', 'print the result as a single JSON document')
+    .option(...acceptOption, collect)
     .option(...failOnWarningOption)
     .addHelpText('after', help)
     .action(async (target: string, flags: Flags) => end(await runCheck(target, flags, io)))

@@ -9,16 +9,13 @@ it('is strictly serializable when it validates reads', async () => {
 
 it('provides snapshot isolation when it does not validate reads', async () => {
   expect(await doctorsOn(new MvccStore({ validatesReads: false }))).toBeSnapshotIsolated({
-    versions: 'real-time',
     save: 'histories/snapshot.edn',
   })
 })
 
 it('is not serializable without read validation, and the matcher reports write skew', async () => {
   const record = await doctorsOn(new MvccStore({ validatesReads: false }))
-  expect(() => expect(record).toBeSerializable({ versions: 'real-time' })).toThrow(
-    /not serializable[\s\S]*write-skew[\s\S]*a contradiction/,
-  )
+  expect(() => expect(record).toBeSerializable()).toThrow(/not serializable[\s\S]*write-skew[\s\S]*a contradiction/)
 })
 
 /** Records two doctors who each go off call if both are on call, and otherwise go on call. */

@@ -13,6 +13,8 @@ export interface SavedCheck {
   /** The name of its specification, if that is built in. */
   readonly model?: string
   readonly reading: Reading
+  /** The order of the writes of transactions, if a recorder's clock decides it. */
+  readonly versions?: 'real-time'
 }
 
 export interface FileHeader extends SavedCheck {
@@ -40,13 +42,14 @@ export function detectSavedFormat(head: string): 'jepsen-edn' | 'jepsen-json' | 
 }
 
 /** Formats a header on one line. It starts with `--nil`, by which readers recognize it, and ends with the initial value. */
-export function showHeader({ model, reading, independent }: FileHeader): string {
+export function showHeader({ model, reading, independent, versions }: FileHeader): string {
   const { nil = 'value', fail = {}, neverWritten, deleted, initial } = reading
   const failures = typeof fail === 'string' ? [fail] : Object.entries(fail).map(([f, meaning]) => `${JSON.stringify(f)}=${meaning}`)
   return [
     `--nil ${nil}`,
     independent ? '--independent' : '--no-independent',
     ...(model === undefined ? [] : [`--model ${model}`]),
+    ...(versions === undefined ? [] : [`--versions ${versions}`]),
     ...failures.map((failure) => `--fail ${failure}`),
     ...(neverWritten === undefined ? [] : [`--never-written ${neverWritten}`]),
     ...(deleted === undefined ? [] : [`--deleted ${deleted}`]),
@@ -81,6 +84,7 @@ const optionPattern = new RegExp(
     'model (?<model>[\\w-]+)',
     'fail (?:(?<f>"(?:[^"\\\\]|\\\\.)*")=)?(?<fail>observed|did-not-happen)',
     'never-written (?<neverWritten>violation|ignored)',
+    'versions (?<versions>real-time)',
     'deleted (?<deleted>null|initial)',
     'initial (?<initial>[^\\n]+)',
   ].join('|')})`,
@@ -94,9 +98,10 @@ function parseHeader(text: string, refuse: (offset: number, message: string) => 
   let end = 0
   for (const { 0: option, groups = {} } of text.matchAll(optionPattern)) {
     end += option.length
-    const { tuples, model, f, fail, initial, ...words } = groups
+    const { tuples, model, versions, f, fail, initial, ...words } = groups
     if (tuples !== undefined) header = { ...header, independent: tuples === 'independent' }
     else if (model !== undefined) header = { ...header, model }
+    else if (versions !== undefined) header = { ...header, versions: 'real-time' }
     else if (initial !== undefined) reading = { ...reading, initial: parseJson(initial, refuse) }
     else if (f !== undefined) {
       const others = typeof reading.fail === 'object' ? reading.fail : {}

@@ -5,7 +5,9 @@
  * A *pass* is one reading of the file. If a reader *raises* an ambiguity, a further pass reads the file with the alternative meaning, to
  * see whether the verdict changes.
  */
-import type { Spec, Value } from '../../properties/index.ts'
+import type { MergedCaveats } from '../../core/caveats.ts'
+import { describeGap, type Gap } from '../../core/gaps.ts'
+import type { Reading, Spec, Value } from '../../properties/index.ts'
 import { describeIgnoredFields } from '../../properties/verify.ts'
 import { type FieldMap, formatMapOption } from './field-map.ts'
 
@@ -23,8 +25,6 @@ export interface Ambiguity {
   readonly isAboutObservedFailure?: true
   /** Whether the ambiguity is too common to mention unless the verdict depends on it. */
   readonly isRoutine?: true
-  /** Whether the format defines the first meaning. A verdict that depends on it then stands, with a warning. */
-  readonly isConvention?: boolean
 }
 
 export interface ReadContext {
@@ -53,12 +53,16 @@ export class ReadNotes {
   readonly context: ReadContext
   /** How the columns of a table were read; undefined for other formats. */
   map: FieldMap | undefined
+  /** The options that the header of a saved file states. */
+  savedReading: Reading | undefined
   /** A note that a custom specification got values, such as `{"Value": 1}`, that would be unwrapped for a built-in one. */
   wrapping: Pick<Ambiguity, 'place' | 'question' | 'remedy'> | undefined
   /** Whether the custom specification never uses the field that wraps a value. */
   hasUnnamedWrapper = false
   readonly #ignoredFields = new Set<string>()
   readonly #warnings = new Map<string, string>()
+  readonly #untested = new Map<string, string>()
+  readonly #gaps = new Map<string, Gap>()
   readonly #ambiguities = new Map<string, Ambiguity>()
   readonly #dismissed = new Set<string>()
 
@@ -73,6 +77,15 @@ export class ReadNotes {
   /** Records a warning, unless one with the same ID has been recorded. */
   warn(id: string, describe: () => string): void {
     if (!this.#warnings.has(id) && this.#warnings.size < notesLimit) this.#warnings.set(id, describe())
+  }
+
+  /** Like `warn`, for a part of the file that no check can cover. */
+  limitScope(id: string, describe: () => string): void {
+    if (!this.#untested.has(id) && this.#untested.size < notesLimit) this.#untested.set(id, describe())
+  }
+
+  addGap(gap: Gap): void {
+    this.#gaps.set(gap.name, gap)
   }
 
   /** Records an ambiguity, and returns whether this pass must use its alternative meaning. */
@@ -109,8 +122,15 @@ export class ReadNotes {
     return [...this.#ambiguities.values()].filter(({ id }) => !this.#dismissed.has(id))
   }
 
-  get warnings(): string[] {
-    return [...describeIgnoredFields([...this.#ignoredFields]), ...this.#warnings.values()]
+  get caveats(): MergedCaveats {
+    const warnings = [...describeIgnoredFields([...this.#ignoredFields]), ...this.#warnings.values()]
+    return { gaps: [...this.#gaps.values()], untested: [...this.#untested.values()], warnings }
+  }
+
+  /** All caveats as sentences, for a reader that gives no verdict. */
+  get sentences(): string[] {
+    const { gaps, untested, warnings } = this.caveats
+    return [...warnings, ...untested, ...gaps.map(describeGap)]
   }
 }
 

@@ -56,6 +56,8 @@ export interface HistoryFileSummary {
   readonly hasIndexes: boolean
   /** Whether a streamed file has equal times that only sorting by index could order. */
   readonly needsIndexOrder: boolean
+  /** Whether the events of several processes all have one timestamp, and nothing else orders them. */
+  readonly isOneTie: boolean
 }
 
 /** Returns the name of a history in errors and verdicts, such as `a.jsonl + b.jsonl`. */
@@ -82,6 +84,8 @@ export function openHistoryFiles(
   const size = parts.reduce((sum, part) => sum + sizeOfFile(part.path), 0)
   let bytes = 0
   let count = 0
+  let firstEvent: HistoryEvent | undefined
+  let [hasSeveralTimes, hasSeveralProcesses] = [false, false]
   const chunksOf = (part: FilePart): Iterable<Uint8Array> =>
     tap(fileChunks(part.path, part.file), ({ length }) => {
       bytes += length
@@ -93,8 +97,11 @@ export function openHistoryFiles(
   let isSorted = merged !== null
   const isOneClient = (): boolean => merged === null && first.clients.isOneClient
   const eventsOf = (open: OpenFile): Iterable<HistoryEvent<Value>> =>
-    tap(open.events, () => {
+    tap(open.events, (event) => {
       count++
+      firstEvent ??= event
+      hasSeveralTimes ||= event.time !== firstEvent.time
+      hasSeveralProcesses ||= event.process !== firstEvent.process
       if (isTimedByConsumer) open.restartClock()
     })
   /** Yields the events in chronological order. It reads all of them before it yields the first. */
@@ -132,6 +139,7 @@ export function openHistoryFiles(
       isOneClient: isOneClient(),
       timeless: first.clients.order.timeless,
       hasIndexes: merged === null && first.clients.order.hasIndexes,
+      isOneTie: first.ties.hasTies && options.ties !== 'sequential' && hasSeveralProcesses && !hasSeveralTimes,
       needsIndexOrder: streams && first.clients.order.needsIndexOrder,
     }),
     requireReads: () => {

@@ -336,7 +336,7 @@ function buildReader(source: TextSource, options: ReadOptions, shared: SharedRea
     },
     get warnings() {
       const ambiguities = notes.ambiguities.filter(({ isAboutObservedFailure }) => !isAboutObservedFailure)
-      return [...notes.warnings, ...ambiguities.map(describeAmbiguity)]
+      return [...notes.sentences, ...ambiguities.map(describeAmbiguity)]
     },
     ties,
     get line() {

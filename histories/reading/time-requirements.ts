@@ -1,5 +1,6 @@
 /** Handles checks for which a history's times are insufficient: missing, in an ambiguous unit, or tied. */
 import { clock } from '../../core/clock.ts'
+import { createGap, type Gap } from '../../core/gaps.ts'
 import { withTimeLeft } from '../../core/history-options.ts'
 import { checkLevel } from '../../properties/check-level.ts'
 import type { ConsistencyResult, History, LevelName, Operation, Spec, VerifyOperationsOptions } from '../../properties/index.ts'
@@ -116,10 +117,16 @@ export function withDefaultVersions(open: HistoryFiles, options: VerifyOperation
   return open.timed ? options : { ...options, versions: options.versions ?? 'sequential' }
 }
 
+/** Returns the gap of a file, which has been read, whose clock is so coarse that it orders no two calls. */
+export function listOrderGaps({ found }: HistoryFiles): Gap[] {
+  const cause = 'All calls have the same timestamp, so none precedes a call of another client.'
+  return found().isOneTie ? [createGap('unordered-calls', { cause })] : []
+}
+
 /** The levels that depend only on the order within each process. */
 const processOrderLevels: readonly LevelName[] = ['sequential', 'causal', 'causal-convergence', 'pram']
 
-function dependsOnRealTime(level: LevelName, versions: VerifyOperationsOptions['versions']): boolean {
+export function dependsOnRealTime(level: LevelName, versions: VerifyOperationsOptions['versions']): boolean {
   return sessionLevels.includes(level) ? versions !== 'sequential' : !processOrderLevels.includes(level)
 }
 

@@ -99,8 +99,19 @@ describe('errors', () => {
   it('reject an errors callback that returns neither fail nor info', async () => {
     const record = recorder({ errors: (() => true) as never })
     const refused = record.client().call('write', 1, () => Promise.reject(new Error('refused')))
-    await expect(refused).rejects.toThrow('recorder: errors returned true for an error of write; expected "fail" or "info"')
+    await expect(refused).rejects.toThrow('recorder: errors returned true for an error of write; expected "fail", "unsent" or "info"')
     expect(record.history.at(-1)?.type).toBe('info')
+  })
+
+  it('keep their name and message, and are no refusals if the request was not sent', async () => {
+    const record = recorder({ errors: (error) => (error instanceof RangeError ? 'unsent' : 'fail') })
+    for (const error of [new TypeError('too little money\nat bank'), new Error('connect ECONNREFUSED'), new RangeError('queue is full')])
+      await expect(record.client().call('write', 1, () => Promise.reject(error))).rejects.toBe(error)
+    expect(record.history.flatMap(({ type, error, observed }) => (type === 'fail' ? [[error, observed]] : []))).toEqual([
+      ['TypeError: too little money', undefined],
+      ['Error: connect ECONNREFUSED', false],
+      ['RangeError: queue is full', false],
+    ])
   })
 
   it('are recorded as info unless the errors option returns fail, and are rethrown', async () => {

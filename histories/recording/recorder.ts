@@ -3,11 +3,13 @@
  * unknown outcome, such as a timeout, completes with `info`: it may have taken effect, may do so later, or never.
  */
 
-import { badArgument } from '../../core/errors.ts'
+import { badArgument, thrownText } from '../../core/errors.ts'
 import { HistoryError } from '../../core/history-error.ts'
 import { badHistoryOption } from '../../core/history-options.ts'
 import { validateOptions } from '../../core/options.ts'
 import type { Completion, History, HistoryEvent, Value } from '../../properties/index.ts'
+import { classifyText } from '../../properties/outcome-fields.ts'
+import { recordedHistories } from '../../properties/review/calls.ts'
 import type { Caller } from '../formats/process-lanes.ts'
 import type { WrittenFormat } from '../formats/write.ts'
 import { ProcessNames } from '../reading/process-names.ts'
@@ -33,9 +35,10 @@ export interface RecorderOptions {
   readonly timeoutMs?: number
   /**
    * Classifies an error: `fail` if the operation certainly had no effect, otherwise `info`. The default, `info`, is always safe, since a
-   * connection may break after the request was sent.
+   * connection may break after the request was sent. If a custom specification defines refusals of the operation, it checks a `fail` as one,
+   * unless the error is about the connection or a timeout. Return `unsent` for any other failure that says nothing about the object.
    */
-  readonly errors?: (error: unknown, call: RecordedCall) => 'fail' | 'info'
+  readonly errors?: (error: unknown, call: RecordedCall) => 'fail' | 'unsent' | 'info'
 }
 
 /** The settings of one recorded call. */
@@ -105,7 +108,9 @@ export function recorder(options: RecorderOptions = {}): Recorder {
       return clientOf(process === undefined ? names.allocate(undefined) : names.claim(process))
     },
     get history() {
-      return [...events]
+      const history = [...events]
+      recordedHistories.add(history)
+      return history
     },
     save: (path, format) => saveHistory(events, path, format),
   }
@@ -124,37 +129,56 @@ export function recorder(options: RecorderOptions = {}): Recorder {
         const call = recordedCall(f, input, callOptions.key)
         const caller = processes.take()
         const { process } = caller
-        push(caller, 'invoke', call, call.input, callOptions.final)
+        push(caller, 'invoke', call, call.input, callOptions.final ? { final: true } : {})
         const result = await runOperation(run, timeoutMs, f).catch((error: unknown) => {
           const outcome: unknown = classifyError(error, call, options)
-          complete(process, outcome === 'fail' ? 'fail' : 'info', call, call.input)
-          if (outcome === 'fail' || outcome === 'info') throw error
-          throw new HistoryError('option', `recorder: errors returned ${String(outcome)} for an error of ${f}; expected "fail" or "info"`)
+          const hasFailed = outcome === 'fail' || outcome === 'unsent'
+          const text = describeError(error)
+          const isUnsent = hasFailed && (outcome === 'unsent' || isConnectionError(text))
+          complete(process, hasFailed ? 'fail' : 'info', call, call.input, { error: text, ...(isUnsent && { observed: false }) })
+          if (hasFailed || outcome === 'info') throw error
+          throw new HistoryError(
+            'option',
+            `recorder: errors returned ${String(outcome)} for an error of ${f}; expected "fail", "unsent" or "info"`,
+          )
         })
         try {
           const { result: resultOf = (value: unknown) => value } = callOptions
           complete(process, 'ok', call, copyResult(resultOf(result), f))
         } catch (error) {
           // The operation ran but its result cannot be recorded, so it is indeterminate regardless of `errors`.
-          complete(process, 'info', call, call.input)
+          complete(process, 'info', call, call.input, { error: describeError(error) })
           throw error
         }
         return result
       },
     }
 
-    function complete(process: number | string, type: Completion, call: RecordedCall, value: Value): void {
-      push({ process }, type, call, value)
+    function complete(process: number | string, type: Completion, call: RecordedCall, value: Value, fields: EventFields = {}): void {
+      push({ process }, type, call, value, fields)
       if (type !== 'info') processes.release(process)
     }
   }
 
-  function push(caller: Caller, type: HistoryEvent['type'], { f, input, key }: RecordedCall, value: Value, isFinal = false): void {
+  function push(caller: Caller, type: HistoryEvent['type'], { f, input, key }: RecordedCall, value: Value, fields: EventFields): void {
     // A recorded result is never an echo. Only a number that equals its argument could be mistaken for one.
     const looksLikeEcho = type === 'ok' && typeof value === 'number' && value === input
-    const optional = { ...(key !== undefined && { key }), ...(looksLikeEcho && { observed: true }), ...(isFinal && { final: true }) }
+    const optional = { ...(key !== undefined && { key }), ...(looksLikeEcho && { observed: true }), ...fields }
     events.push({ index: events.length, ...caller, type, f, value, ...optional, time: clock() })
   }
+}
+
+type EventFields = Pick<HistoryEvent, 'final' | 'observed' | 'error'>
+
+/** Returns the name and the first line of the message of an error. */
+export function describeError(error: unknown): string {
+  const text = thrownText(error).split('\n', 1).join().slice(0, 200)
+  return error instanceof Error && !text.startsWith(error.name) ? `${error.name}: ${text}` : text
+}
+
+function isConnectionError(text: string): boolean {
+  const signal = classifyText(text)
+  return signal === 'unavailable' || (signal === 'timeout' && /time|conn/i.test(text))
 }
 
 function recordedCall(f: string, input: unknown, key: Value | undefined): RecordedCall {
@@ -165,7 +189,7 @@ function recordedCall(f: string, input: unknown, key: Value | undefined): Record
   }
 }
 
-function classifyError(error: unknown, call: RecordedCall, { errors }: RecorderOptions): 'fail' | 'info' {
+function classifyError(error: unknown, call: RecordedCall, { errors }: RecorderOptions): unknown {
   if (error instanceof TimeoutError) return 'info'
   return errors?.(error, call) ?? 'info'
 }

@@ -127,8 +127,9 @@ describe.each(['history.edn', 'history.json'])('the file %s of an assertion', (n
   ])('states %s', (_, spec, options, history, verdict) => {
     const checked = checkRecordedConsistency(history, 'linearizable', spec as Spec, { ...options, save })
     checked.save()
-    expect([checked.verdict, historyKind(save), verifyFile(save).results[0]?.verdict]).toEqual([verdict, 'operations', verdict])
-    if (options.reading?.neverWritten === undefined) expect(verifyFile(save, { stream: true }).results[0]?.verdict).toBe(verdict)
+    const accept = ['no-reads']
+    expect([checked.verdict, historyKind(save), verifyFile(save, { accept }).results[0]?.verdict]).toEqual([verdict, 'operations', verdict])
+    if (options.reading?.neverWritten === undefined) expect(verifyFile(save, { stream: true, accept }).results[0]?.verdict).toBe(verdict)
   })
 
   it.each([{ initial: 5 }, { neverWritten: 'ignored' }] as const)('states %j for transactions', (options) => {

@@ -16,7 +16,12 @@ import { sourcePaths } from '../reading/read.ts'
  * saveHistory(record.history, 'failures/history.edn')
  */
 export function saveHistory(history: History, path: string, format: WrittenFormat = formatOfPath(path)): void {
-  writeOutputFile(path, writeCheckedHistory(history, format, undefined))
+  saveCheckedHistory(history, path, undefined, format)
+}
+
+/** Like `saveHistory`, but the file's header states how the history is to be checked. */
+export function saveCheckedHistory(history: History, path: string, check?: SavedCheck, format: WrittenFormat = formatOfPath(path)): void {
+  writeOutputFile(path, writeCheckedHistory(history, format, check))
 }
 
 function formatOfPath(path: string): WrittenFormat {
@@ -32,7 +37,7 @@ export function saveAndDescribe(history: History, save: string | undefined, chec
   const source = sourcePaths.get(history)
   if (source !== undefined && existsSync(save) && isSameFile(source, save)) return `the history was read from ${save}, which is unchanged\n`
   try {
-    writeOutputFile(save, writeCheckedHistory(history, formatOfPath(save), check))
+    saveCheckedHistory(history, save, check)
   } catch (error) {
     // A refusal must not hide the failure of the test.
     if (isUserError(error)) return `the history was not saved: ${error.message}\n`

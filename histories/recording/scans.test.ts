@@ -162,7 +162,10 @@ describe('scans in the recorder', () => {
     expect(evidence?.name).toBe('G2')
     expect(historyKind(path)).toBe('transactions')
     expect(collectFirstEvidence(verifyTransactionsFile(path).result)?.explanation).toEqual(evidence?.explanation)
-    expect(checkRecordedIsolation(record, 'repeatable-read')).toMatchObject({ verdict: 'holds', caveats: [] })
+    expect(checkRecordedIsolation(record, 'repeatable-read')).toMatchObject({
+      verdict: 'holds',
+      caveats: { gaps: [], untested: [], warnings: [] },
+    })
   })
 
   it('rejects a function as the predicate, and rows that are not pairs', () => {

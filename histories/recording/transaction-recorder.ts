@@ -12,12 +12,14 @@ import { isList, showValue } from '../../core/value.ts'
 import type { Completion, History, HistoryEvent, Value } from '../../properties/index.ts'
 import { compilePredicate, type RowPredicate } from '../../properties/isolation/predicates/predicate.ts'
 import { parseRows } from '../../properties/isolation/table/rows.ts'
+import { recordedHistories } from '../../properties/review/calls.ts'
 import type { Caller } from '../formats/process-lanes.ts'
 import type { WrittenFormat } from '../formats/write.ts'
 import { ProcessNames } from '../reading/process-names.ts'
 import { ClientProcesses } from './client-processes.ts'
 import { plainCopy } from './plain-copy.ts'
-import { saveHistory } from './save-history.ts'
+import { describeError } from './recorder.ts'
+import { saveCheckedHistory } from './save-history.ts'
 import { resolveTimeout, runOperation, startClock, TimeoutError } from './timeouts.ts'
 
 /** The options of `transactionRecorder`. */
@@ -96,6 +98,8 @@ type RecordedStep = readonly ['r' | 'w' | 'append' | 'rp', Value, Value]
 interface TransactionState extends Caller {
   readonly steps: RecordedStep[]
   outcome: Completion | 'open'
+  /** The error that the body of `run` threw, as text. */
+  error?: string
 }
 
 /** An event whose value is computed only when the history is read, since steps are added after the invocation. */
@@ -126,29 +130,32 @@ export function transactionRecorder(options: TransactionRecorderOptions = {}): T
   const names = new ProcessNames()
   const clients = new Map<string, ClientProcesses>()
   return {
-    begin,
+    begin: (process) => begin(process).transaction,
     run: async (process, body) => {
-      const transaction = begin(process)
+      const { transaction, attempt } = begin(process)
       try {
         const result = await runOperation(() => body(transaction), timeoutMs, 'a transaction')
         if (transaction.isOpen) transaction.commit()
         return result
       } catch (error) {
+        attempt.error = describeError(error)
         if (transaction.isOpen) transaction[provesAbort(error, options) ? 'abort' : 'unknown']()
         throw error
       }
     },
     get history() {
-      return moments.map(eventOf)
+      const history = moments.map(eventOf)
+      recordedHistories.add(history)
+      return history
     },
-    save: (path, format) => saveHistory(moments.map(eventOf), path, format),
+    save: (path, format) => saveCheckedHistory(moments.map(eventOf), path, { reading: {}, versions: 'real-time' }, format),
   }
 
-  function begin(client?: number | string): RecordedTransaction {
+  function begin(client?: number | string): { readonly transaction: RecordedTransaction; readonly attempt: TransactionState } {
     const processes = processesOf(client)
     const attempt: TransactionState = { ...processes.take(), steps: [], outcome: 'open' }
     moments.push({ attempt, type: 'invoke', time: clock() })
-    return {
+    const transaction: RecordedTransaction = {
       read: (key, value) => {
         record('r', key, value)
         return value
@@ -172,6 +179,7 @@ export function transactionRecorder(options: TransactionRecorderOptions = {}): T
         return attempt.outcome === 'open'
       },
     }
+    return { transaction, attempt }
 
     function record(f: RecordedStep[0], key: unknown, value: unknown): void {
       requireNotEnded(attempt)
@@ -198,13 +206,22 @@ export function transactionRecorder(options: TransactionRecorderOptions = {}): T
   }
 }
 
-function eventOf({ attempt: { process, clientProcess, steps }, type, time }: DeferredEvent, index: number): HistoryEvent<Value> {
+function eventOf({ attempt: { process, clientProcess, steps, error }, type, time }: DeferredEvent, index: number): HistoryEvent<Value> {
   // Read results appear only in the completion of a transaction that may have committed.
   const value =
     type === 'ok' || type === 'info'
       ? [...steps]
       : steps.map((step) => (step[0] === 'r' || step[0] === 'rp' ? [step[0], step[1], null] : step))
-  return { index, process, ...(type === 'invoke' && clientProcess !== undefined && { clientProcess }), type, f: 'txn', value, time }
+  return {
+    index,
+    process,
+    ...(type === 'invoke' && clientProcess !== undefined && { clientProcess }),
+    type,
+    f: 'txn',
+    value,
+    time,
+    ...((type === 'fail' || type === 'info') && error !== undefined && { error }),
+  }
 }
 
 function requireNotEnded({ process, outcome }: TransactionState): void {

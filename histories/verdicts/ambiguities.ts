@@ -1,6 +1,5 @@
 /** Checks a history again with the alternative meaning of each ambiguity, so that no verdict rests on a guess. */
 import { HistoryError, isHistoryError } from '../../core/history-error.ts'
-import { type LimitOptions, withTimeLeft } from '../../core/history-options.ts'
 import type { ConsistencyResult } from '../../properties/index.ts'
 import { UnexplainedResultsError } from '../../properties/review/update-results.ts'
 import { type Ambiguity, describeAmbiguity, ReadNotes } from '../formats/read-notes.ts'
@@ -30,7 +29,6 @@ export function reviewAmbiguities(
 ): AmbiguityReview {
   const ambiguities = notes.ambiguities.filter(({ isAboutObservedFailure }) => observesFailures || !isAboutObservedFailure)
   const doubts: (string | null)[] = verdicts.map(() => null)
-  const warnings: string[] = []
   const threatening = (verdict: Ambiguity['threatens']): Ambiguity[] => ambiguities.filter(({ threatens }) => threatens === verdict)
   // Alternatives that pull in the same direction are tried together, since it may take all of them to overturn a verdict.
   const directed = [threatening('violated'), threatening('holds')].filter((group) => group.length > 0)
@@ -46,20 +44,13 @@ export function reviewAmbiguities(
     const overturned = verdicts.flatMap((verdict, i) => (others !== null && isAtStake(verdict) && others[i] !== verdict ? [i] : []))
     if (overturned.length === 0) continue
     const problem = group.map(({ question, remedy }) => `the verdict depends on ${question}; ${remedy}`).join('. Also, ')
-    if (group.some(({ isConvention }) => isConvention)) {
-      // The other ambiguities of the group may overturn the verdict by themselves.
-      const guesses = group.filter(({ isConvention }) => !isConvention)
-      if (guesses.length > 0) groups.push(guesses)
-      warnings.push(`At ${first.place}, ${problem}.`)
-      continue
-    }
     if (!group.every(({ isAboutObservedFailure }) => isAboutObservedFailure))
       throw new HistoryError('history-events', `${first.place}: ${problem}`)
     for (const i of overturned) doubts[i] = `${problem} (${first.place})`
   }
   // The other kinds are reported as ignored fields, or are routine.
   const unclear = threatening('holds').filter(({ isRoutine }) => !isRoutine)
-  return { doubts, warnings: [...warnings, ...unclear.map(describeAmbiguity)] }
+  return { doubts, warnings: unclear.map(describeAmbiguity) }
 }
 
 /**
@@ -78,17 +69,4 @@ function tryAlternatives(
     if (isHistoryError(error)) return null
     throw error
   }
-}
-
-/** The time for a check under a stricter reading, which can only add a warning. */
-const stricterReadingSeconds = 2
-
-/**
- * Returns the options with the time limit for a repeated check under a stricter reading, or null if the history is too large for one.
- * @param parts the number of checks that will run with the returned options, such as one per level. They share the time equally.
- */
-export function limitRecheck<T extends LimitOptions>(options: T, spentSeconds: number, parts = 1): T | null {
-  const left = withTimeLeft(options, spentSeconds)
-  const timeMs = Math.min(1000 * stricterReadingSeconds, left.timeMs ?? Number.POSITIVE_INFINITY)
-  return timeMs > Math.max(1000 * spentSeconds, Number.MIN_VALUE) ? { ...left, timeMs: timeMs / parts } : null
 }

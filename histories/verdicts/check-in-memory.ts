@@ -1,8 +1,10 @@
 /** Checks a history file that is held in memory, at any number of levels. */
+import { mergeCaveats } from '../../core/caveats.ts'
 import { withTimeLeft } from '../../core/history-options.ts'
 import type { LevelName } from '../../properties/index.ts'
 import { operationsOf } from '../../properties/operation.ts'
-import { reviewObjects } from '../../properties/review/objects.ts'
+import { reviewObjects, uncomparedReplicas } from '../../properties/review/objects.ts'
+import { listCaveats } from '../../properties/review/rule.ts'
 import { requireSameFields } from '../formats/porcupine/porcupine-json.ts'
 import { checkWithTimes, withDefaultVersions } from '../reading/time-requirements.ts'
 import { type FileCheck, type FileCheckResult, isStartKnown, withInitial } from './pass.ts'
@@ -39,6 +41,7 @@ export function checkInMemory(check: FileCheck, levels: readonly LevelName[]): F
   const all = isPart ? operationsOf(history, spec, { ...reading, neverWritten: 'violation' }) : operations
   const unwrittenReads = all.length - operations.filter(({ call }) => call >= 0).length
   // The table of several levels has the remark about uncompared reads beside the verdict.
-  const caveats = reviews.flatMap((review) => review.caveats).filter(({ kind }) => kind !== 'uncompared-reads' || levels.length === 1)
-  return { results, operations, unwrittenReads, initial, caveats }
+  const caveats = mergeCaveats(reviews.map((review) => listCaveats(review)))
+  const untested = caveats.untested.filter((text) => text !== uncomparedReplicas || levels.length === 1)
+  return { results, operations, unwrittenReads, initial, caveats: { ...caveats, untested } }
 }

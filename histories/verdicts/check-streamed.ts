@@ -1,6 +1,8 @@
 /** Checks a history file for linearizability while reading it. Evidence and doubts take further passes over the file. */
 import { Budget } from '../../core/budget.ts'
+import { mergeCaveats } from '../../core/caveats.ts'
 import { clock } from '../../core/clock.ts'
+import { createGap, type Gap } from '../../core/gaps.ts'
 import { isHistoryError } from '../../core/history-error.ts'
 import { limitOptionRules, pickOptions, resolveLimits, withTimeLeft } from '../../core/history-options.ts'
 import { keyOf } from '../../core/value.ts'
@@ -19,9 +21,9 @@ import type {
 } from '../../properties/index.ts'
 import { LinearizabilityStream } from '../../properties/linearizability/stream.ts'
 import { operationsOf } from '../../properties/operation.ts'
-import type { Caveat } from '../../properties/review/caveat.ts'
 import type { StartingPoint } from '../../properties/review/history-survey.ts'
 import { reviewObjects } from '../../properties/review/objects.ts'
+import { listCaveats } from '../../properties/review/rule.ts'
 import { OrderError } from '../reading/event-order.ts'
 import type { HistoryFiles } from '../reading/history-files.ts'
 import { tap } from '../reading/tap.ts'
@@ -99,13 +101,14 @@ export function checkStreamed(check: FileCheck, reopen: () => HistoryFiles, canH
     listEvents: () => prefix,
     recheck: (other) => pass(reopen().events, other),
   })
-  return { results: [review.result], operations: null, initial, caveats: [...(needsIndexOrder ? [ignoredIndex] : []), ...review.caveats] }
+  const caveats = mergeCaveats([{ gaps: needsIndexOrder ? [ignoredIndex] : [] }, listCaveats(review)])
+  return { results: [review.result], operations: null, initial, caveats }
 }
 
-const ignoredIndex: Caveat = {
-  kind: 'ignored-input',
-  text: 'The field "index" was ignored, because a streamed file cannot be sorted by it.',
-}
+const ignoredIndex: Gap = createGap('unordered-calls', {
+  cause: 'Calls with equal times count as concurrent, because a streamed file cannot be sorted by the field "index".',
+  remedy: 'Sort the file, or add --no-stream.',
+})
 
 /**
  * Reads the rest of a file to check that it is in chronological order. A violation near its start may be spurious if a later line has an

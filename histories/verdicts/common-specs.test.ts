@@ -137,9 +137,12 @@ describe('a table with a version column', () => {
     expect(check(saveTable(header, 'put,a,0,2,true'))).toBe('versioned-key-value violated')
   })
 
-  it('names the option if nothing shows that puts are conditional', () => {
+  it('has a gap that names the option if nothing shows that puts are conditional', () => {
     const path = saveTable('op,value,version', 'put,a,0', 'put,b,0')
-    expect(verifyFile(path).warnings.join()).toContain('--model versioned-key-value')
+    expect(verifyFile(path)).toMatchObject({
+      results: [{ verdict: 'unknown' }],
+      gaps: [{ name: 'unclear-meaning:version', remedy: expect.stringContaining('--model versioned-key-value') }],
+    })
     expect(check(path, versionedKeyValue)).toBe('versioned-key-value violated')
   })
 })

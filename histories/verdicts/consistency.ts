@@ -1,14 +1,16 @@
 /** Checks a recorded history at a consistency level, for the test matchers. */
 
+import type { MergedCaveats } from '../../core/caveats.ts'
 import { badArgument } from '../../core/errors.ts'
 import { badHistoryOption, pickOptions } from '../../core/history-options.ts'
 import { type OptionRules, validateOptions } from '../../core/options.ts'
-import { plural } from '../../core/text/quantities.ts'
 import { lacksOperations } from '../../properties/decision.ts'
 import { type EventList, numberEvents } from '../../properties/history.ts'
 import type { ConsistencyResult, History, Spec, Value, VerifyOptions } from '../../properties/index.ts'
 import { operationsOf } from '../../properties/operation.ts'
-import type { Caveat, CaveatSet } from '../../properties/review/caveat.ts'
+import { recordedHistories } from '../../properties/review/calls.ts'
+import { listCaveats } from '../../properties/review/rule.ts'
+import type { SampleCaveats } from '../../properties/review/sample.ts'
 import { reconsiderInitialValue } from '../../properties/review/unknown-start.ts'
 import { specs } from '../../properties/specs/index.ts'
 import { reviewHistory, verifyOperationsOptionNames, verifyOptionNames } from '../../properties/verify.ts'
@@ -32,18 +34,20 @@ export const consistencyOptionNames: OptionRules<ConsistencyOptions> = { ...veri
 
 /** The result of checking a recorded history, from which a matcher builds its outcome and message. */
 export interface RecordingVerdict {
+  /** The verdict without the gaps. */
   readonly verdict: ConsistencyResult['verdict']
   /** Formats the verdict with its evidence. */
   readonly text: () => string
   /** Saves the history if the `save` option is set, and returns a line for the failure message; otherwise returns an empty string. */
   readonly save: () => string
-  readonly caveats: readonly Caveat[]
+  readonly caveats: MergedCaveats
 }
 
 const seedHint = '\nhint: if keys had values before the recording began, record the writes of those values too, or set initial\n'
 
 /**
- * Checks a history or a recorder. `isEmpty` is set if the history lacks the operations that could decide the level.
+ * Checks a history or a recorder. `isEmpty` is set if the history lacks the operations that could decide the level, and `sample` has the
+ * caveats that apply if it is one of many.
  * @throws TypeError if `recorded` is neither
  * @throws HistoryError as `verify` does
  */
@@ -52,31 +56,31 @@ export function checkRecordedConsistency<S extends Value>(
   level: ConsistencyLevel,
   spec: Spec<S>,
   options: ConsistencyOptions = {},
-): RecordingVerdict & CaveatSet & { readonly isEmpty: boolean } {
+): RecordingVerdict & { readonly isEmpty: boolean; readonly sample: SampleCaveats } {
   validateOptions('matcher', options, consistencyOptionNames, badHistoryOption)
   const events = eventsOf(recorded)
   const { save, ...verifying } = options
-  const { result, caveats, refuted } = reviewHistory(events, spec, { level, ...verifying })
+  const review = reviewHistory(events, spec, { level, ...verifying })
+  const { result, reading } = review
   return {
     verdict: result.verdict,
     isEmpty: lacksOperations(result),
-    caveats: [...caveats, ...describePendingCalls(recorded)],
-    refuted,
+    caveats: listCaveats(review, events),
+    sample: review.caveats,
     text: () => {
       const history = numberEvents(events)
-      const operations = operationsOf(history, spec as unknown as Spec, options.reading)
+      const operations = operationsOf(history, spec as unknown as Spec, reading)
       const report = showConsistency(result, {
         colours: false,
         operations,
         hint: 'raise timeMs or memoryBytes, or check a shorter history',
       })
-      const { reading } = verifying
       const checking = pickOptions({ ...verifying, level }, verifyOperationsOptionNames)
-      if (result.verdict !== 'violated' || reading?.initial !== undefined || isStartKnown(spec as unknown as Spec, checking)) return report
+      if (result.verdict !== 'violated' || reading.initial !== undefined || isStartKnown(spec as unknown as Spec, checking)) return report
       const { decision } = reconsiderInitialValue(result, operations, spec as unknown as Spec, checking, history)
       return decision.verdict === 'unknown' && decision.limit === 'initial' ? report + seedHint : report
     },
-    save: () => saveAndDescribe(numberEvents(events), save, describeCheck(spec as unknown as Spec, options)),
+    save: () => saveAndDescribe(numberEvents(events), save, describeCheck(spec as unknown as Spec, { ...options, reading })),
   }
 }
 
@@ -86,7 +90,7 @@ function describeCheck(spec: Spec, { reading, initial = reading?.initial }: Cons
 
 /**
  * Returns the history of a recorder, or the argument if it is a history.
- * @throws TypeError for any other value, and for a recorder in which no call succeeded, whose history would pass every test
+ * @throws TypeError for any other value, and for an empty recorder
  */
 export function historyOf(recorded: unknown): History {
   return numberEvents(eventsOf(recorded))
@@ -97,19 +101,11 @@ function eventsOf(recorded: unknown): EventList {
   const history = isRecorder(recorded) ? recorded.history : recorded
   if (isRecorder(recorded) && Array.isArray(history)) {
     if (history.length === 0) throw badArgument('the recorder is empty; run the tested operations through it')
-    if (!history.some(({ type }) => type === 'ok'))
-      throw badArgument('no recorded call succeeded, so there is nothing to check; await the calls, or fix their errors')
+    // The recorder may belong to another copy of this package.
+    if ('save' in recorded) recordedHistories.add(history)
   }
   if (Array.isArray(history) && history.every(isEvent)) return history
   throw badArgument('expected a history or a recorder')
-}
-
-/** The warning for a recorder whose calls have not all returned, which usually means that an `await` is missing. */
-export function describePendingCalls(recorded: unknown): Caveat[] {
-  if (!isRecorder(recorded)) return []
-  const pending = recorded.history.reduce((open, { type }) => open + (type === 'invoke' ? 1 : -1), 0)
-  if (pending === 0) return []
-  return [{ kind: 'ignored-input', text: `The results of ${plural(pending, 'pending call')} were not checked. Is an await missing?` }]
 }
 
 function isRecorder(recorded: unknown): recorded is Pick<Recorder, 'history'> {

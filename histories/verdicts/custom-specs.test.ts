@@ -36,23 +36,23 @@ describe('the failures of a custom specification', () => {
 
   it.each([false, true])('are reported as omitted if no run shows a refusal (stream: %s)', (stream) => {
     const history = sequence(fill, failedFill)
-    expect(check(history, tank, { stream }).warnings).toEqual([expect.stringContaining('--fail fill=observed')])
-    expect(check(history, tank, { stream, reading: { fail: 'did-not-happen' } }).warnings).toEqual([])
+    expect(check(history, tank, { stream }).untested).toEqual([expect.stringContaining('--fail fill=observed')])
+    expect(check(history, tank, { stream, reading: { fail: 'did-not-happen' } }).untested).toEqual([])
     expect(check(history, tank, { stream, reading: { fail: 'observed' } }).results[0]?.verdict).toBe('violated')
   })
 
   it('are reported as omitted by verify', () => {
-    expect(verify(sequence(fill, failedFill), tank).warnings).toEqual([expect.stringContaining('The failures of fill were omitted')])
-    expect(verify(sequence(fill, failedFill), tank, { reading: { fail: 'did-not-happen' } }).warnings).toEqual([])
+    expect(verify(sequence(fill, failedFill), tank).untested).toEqual([expect.stringContaining('The failures of fill were omitted')])
+    expect(verify(sequence(fill, failedFill), tank, { reading: { fail: 'did-not-happen' } }).untested).toEqual([])
   })
 
   it('are checked if the first refusal comes late in the history', () => {
-    expect(check(sequence(...fills(100), failedFill), tank).warnings).toEqual([])
+    expect(check(sequence(...fills(100), failedFill), tank)).toMatchObject({ untested: [], warnings: [] })
     const table = [...fills(99), failedFill, fill, failedFill].map(([op, input, , type], i) => ({
       ...{ client: 1, op, input, start: 10 * i, end: 10 * i + 5 },
       status: type === 'fail' ? 'conflict' : 'ok',
     }))
-    expect(() => check(table, tank)).toThrow('add --fail fill=observed')
+    expect(check(table, tank).results[0]?.verdict).toBe('violated')
   })
 })
 
@@ -70,15 +70,15 @@ it('checks a field of a Porcupine file that the specification reads in another f
   expect(verdicts).toEqual(['holds', 'violated'])
 })
 
-it('warns about a missing partition if a streamed check stops at a violation', () => {
+it('refuses a missing partition if a streamed check stops at a violation', () => {
   const spec = defineSpec({
     name: 'names',
     initial: 0,
     operations: { name: (_, __, { key = null }) => ({ returns: key }) },
     observers: ['name'],
   })
-  const { results, warnings } = check(sequence(['name', null, 'a', 'ok', 'a'], ['name', null, 'a', 'ok', 'b']), spec, { stream: true })
-  expect([results[0]?.verdict, warnings]).toEqual(['violated', [expect.stringContaining('partition: () => null')]])
+  const history = sequence(['name', null, 'a', 'ok', 'a'], ['name', null, 'a', 'ok', 'b'])
+  expect(() => check(history, spec, { stream: true })).toThrow('partition: () => null')
 })
 
 const reading = { fail: 'observed' } as const

@@ -8,9 +8,12 @@ import { suggest } from '../../core/names.ts'
 import { validateOptions } from '../../core/options.ts'
 import type { History, Value } from '../../properties/index.ts'
 import { type WorkloadName, type WorkloadOptions, workloadOptionNames, workloads } from '../../properties/isolation/workloads/index.ts'
+import { listCaveats } from '../../properties/review/rule.ts'
+import { noCaveats } from '../../properties/review/sample.ts'
+import { getFormalVerdict } from '../../properties/review/workloads.ts'
 import { showWorkload } from '../drawing/show-workload.ts'
 import { saveAndDescribe } from '../recording/save-history.ts'
-import { describePendingCalls, historyOf, type RecordingVerdict } from './consistency.ts'
+import { historyOf, type RecordingVerdict } from './consistency.ts'
 
 /** The options of the assertion about a workload's invariant. */
 export type InvariantOptions<Name extends WorkloadName> = WorkloadOptions[Name] &
@@ -31,15 +34,16 @@ export function checkRecordedInvariant<Name extends WorkloadName>(
 ): RecordingVerdict {
   const history = historyOf(recorded) as History<Value>
   if (!Object.hasOwn(workloads, model)) throw badArgument(`unknown workload "${model}"${suggest(model, Object.keys(workloads))}`)
-  const { save, failOnWarning: _, ...checkOptions } = options
+  const { save, failOnWarning: _, accept: __, ...checkOptions } = options
   validateOptions<object>('matcher', options, { ...workloadOptionNames[model], save: true, failOnWarning: true }, badHistoryOption)
   const started = clock.now()
   const decision = workloads[model](history, checkOptions as WorkloadOptions[Name])
   const seconds = (clock.now() - started) / 1000
+  const verdict = getFormalVerdict(decision)
   return {
-    verdict: decision.verdict,
-    text: () => showWorkload({ model, history, decision, seconds }, { colours: false }),
-    caveats: [...(decision.caveats ?? []), ...describePendingCalls(recorded)],
+    verdict,
+    text: () => showWorkload({ model, history, decision: { ...decision, verdict }, seconds }, { colours: false }),
+    caveats: listCaveats({ caveats: noCaveats, standalone: [decision] }, history),
     save: () => saveAndDescribe(history, save),
   }
 }

@@ -3,24 +3,27 @@
 import type { SharedCheckOptions } from '../../core/check-options.ts'
 import { badHistoryOption } from '../../core/history-options.ts'
 import { type OptionRules, validateOptions } from '../../core/options.ts'
-import type { History, IsolationLevel, IsolationOptions, Value } from '../../properties/index.ts'
+import type { History, IsolationLevel, Value } from '../../properties/index.ts'
 import { tableOf } from '../../properties/isolation/table/table-builder.ts'
 import { transactionsOf } from '../../properties/isolation/table/transactions-of.ts'
-import { isolationOptionNames } from '../../properties/isolation/verify-isolation.ts'
+import { recordedHistories } from '../../properties/review/calls.ts'
+import { listCaveats } from '../../properties/review/rule.ts'
 import { showIsolation } from '../drawing/show-isolation.ts'
 import { saveAndDescribe } from '../recording/save-history.ts'
-import { describePendingCalls, historyOf, type RecordingVerdict } from './consistency.ts'
-import { reviewUserTransactions } from './review-isolation.ts'
+import { historyOf, type RecordingVerdict } from './consistency.ts'
+import { reviewUserTransactions, type UserIsolationOptions, userIsolationOptionNames } from './review-isolation.ts'
 
 /** The options of the assertions about isolation levels. */
-export interface IsolationMatcherOptions extends Omit<IsolationOptions, 'levels' | 'anomalies'>, Pick<SharedCheckOptions, 'failOnWarning'> {
+export interface IsolationMatcherOptions
+  extends Omit<UserIsolationOptions, 'levels' | 'anomalies'>,
+    Pick<SharedCheckOptions, 'failOnWarning'> {
   /** The initial value of registers, in addition to null. */
   readonly initial?: Value
   /** A path to which the history is saved if the test fails: as Jepsen's EDN if it ends in `.edn`, otherwise in Counterpoint's format. */
   readonly save?: string
 }
 
-const { levels: _, anomalies: __, ...verifyOptions } = isolationOptionNames
+const { levels: _, anomalies: __, ...verifyOptions } = userIsolationOptionNames
 const optionNames: OptionRules<IsolationMatcherOptions> = { ...verifyOptions, initial: true, save: true, failOnWarning: true }
 
 /**
@@ -33,13 +36,15 @@ export function checkRecordedIsolation(recorded: unknown, level: IsolationLevel,
   const history = historyOf(recorded)
   const { save, initial, failOnWarning: _, ...verifyOptions } = options
   const table = tableOf(transactionsOf(history as History<Value>), initial === undefined ? {} : { initial })
-  const { result, caveats } = reviewUserTransactions(table, { ...verifyOptions, levels: [level] }, initial)
+  const source = { initial, hasOneClock: recordedHistories.has(history) }
+  const { result, versions, ...review } = reviewUserTransactions(table, { ...verifyOptions, levels: [level] }, source)
   const { neverWritten } = verifyOptions
   const reading = { ...(neverWritten && { neverWritten }), ...(initial !== undefined && { initial }) }
+  const check = { reading, ...(versions === 'real-time' && { versions }) }
   return {
     verdict: result.levels[0]?.verdict ?? 'unknown',
     text: () => showIsolation(result, { model: 'transactions', colours: false, hint: 'raise timeMs, or check a shorter history' }),
-    caveats: [...caveats, ...describePendingCalls(recorded)],
-    save: () => saveAndDescribe(history, save, Object.keys(reading).length === 0 ? undefined : { reading }),
+    caveats: listCaveats(review, history),
+    save: () => saveAndDescribe(history, save, Object.keys(reading).length === 0 && versions !== 'real-time' ? undefined : check),
   }
 }

@@ -1,7 +1,7 @@
 /** Definitions shared by the in-memory and the streaming check of a file. */
 
+import type { Caveats } from '../../core/caveats.ts'
 import type { HistoryEvent, Reading, Spec, Value, VerifyOperationsOptions } from '../../properties/index.ts'
-import type { Caveat } from '../../properties/review/caveat.ts'
 import type { HistorySurvey, StartingPoint } from '../../properties/review/history-survey.ts'
 import { specs } from '../../properties/specs/index.ts'
 import type { FileHeader } from '../formats/file-header.ts'
@@ -22,7 +22,7 @@ export interface FileCheck {
 }
 
 export interface FileCheckResult extends Pick<FileVerdict, 'results' | 'operations' | 'unwrittenReads'> {
-  readonly caveats: readonly Caveat[]
+  readonly caveats: Caveats
   readonly initial: Value | undefined
 }
 

@@ -88,7 +88,8 @@ describe('verifyFile', () => {
   it.each([false, true])("uses the format's defaults unless options override them; streamed: %s", (stream) => {
     const nil = edn('0 :invoke :write 1', '0 :ok :write 1', '1 :invoke :read nil', '1 :ok :read nil')
     const verdict = (text: string, options: VerifyFileOptions): string => `${verifyText(text, { stream, ...options }).results[0]?.verdict}`
-    expect(verdict(nil, {})).toBe('holds')
+    expect(verdict(nil, {})).toBe('unknown')
+    expect(verdict(nil, { reading: { nil: 'unknown' }, accept: ['no-reads'] })).toBe('holds')
     expect(verdict(nil, { reading: { nil: 'value' } })).toBe('violated')
     expect(verdict(stale, {})).toBe('violated')
     const failed = edn('0 :invoke :cas [0 1]', '0 :fail :cas [0 1]')

@@ -24,12 +24,13 @@ describe('verifyWorkloadFile', () => {
     ['set', undefined, 'violated', []],
     ['set', 'value', 'violated', []],
     ['set', 'unknown', 'holds', ['1 read returned nil and could not be checked.']],
-    ['counter', undefined, 'holds', ['1 read returned nil and could not be checked.']],
+    ['counter', undefined, 'unknown', []],
+    ['counter', 'unknown', 'holds', ['1 read returned nil and could not be checked.']],
     ['counter', 'value', 'violated', []],
-  ] as const)('interprets a last read of nil from a %s, given nil: %s', (model, nil, verdict, warnings) => {
+  ] as const)('interprets a last read of nil from a %s, given nil: %s', (model, nil, verdict, untested) => {
     const reads = [model === 'set' ? '[1]' : '1', 'nil'].map((value) => `[0 :invoke :read nil]\n[0 :ok :read ${value}]\n`)
     const found = verifyText(`[0 :invoke :add 1]\n[0 :ok :add 1]\n${reads.join('')}`, { model, ...(nil && { nil }) })
-    expect(found).toMatchObject({ decision: { verdict }, warnings })
+    expect(found).toMatchObject({ decision: { verdict }, untested })
   })
 
   it('suggests the mapping for all unknown operations, which then works', () => {
@@ -75,10 +76,13 @@ describe('verifyWorkloadFile', () => {
     expect(verifyText(text)).toMatchObject({ decision: { verdict }, warnings })
   })
 
-  it('warns about messages that no client tried to poll', () => {
+  it('has a gap for messages that no client tried to poll', () => {
     const send = (n: number): string => `[0 :invoke :send [[:send :x ${n}]]]\n[0 :ok :send [[:send :x [${n} ${n}]]]]\n`
-    const { decision, warnings } = verifyText(`${send(0)}[1 :invoke :poll [[:poll]]]\n[1 :ok :poll [[:poll {:x [[0 0]]}]]]\n${send(1)}`)
-    expect([decision.verdict, warnings]).toEqual(['holds', [expect.stringContaining('The polls ended before 1 acknowledged message')]])
+    const { decision, gaps } = verifyText(`${send(0)}[1 :invoke :poll [[:poll]]]\n[1 :ok :poll [[:poll {:x [[0 0]]}]]]\n${send(1)}`)
+    expect([decision.verdict, gaps[0]?.cause]).toEqual([
+      'unknown',
+      expect.stringContaining('The polls ended before 1 acknowledged message'),
+    ])
   })
 
   it('checks only the final reads of a counter if the file marks them', () => {
@@ -93,15 +97,18 @@ describe('verifyWorkloadFile', () => {
       verify(verifyText(lagging + call('read', 'nil', '2', mark)).history, counter, { level: 'eventual' }).verdict
     expect([eventual(', :final? true'), eventual('')]).toEqual(['holds', 'unknown'])
     expect(verifyText(start + call('read', 'nil', '9') + call('read', 'nil', '2', ', :final? true'))).toMatchObject({
-      decision: { verdict: 'holds', note: '1 final read of a counter with 1 add, all within bounds; 2 other reads not checked' },
-      warnings: [expect.stringContaining('the value 9 of the read at event 5')],
+      decision: {
+        verdict: 'violated',
+        findings: [{ name: 'impossible-read' }],
+        note: expect.stringContaining('2 other reads not checked'),
+      },
     })
   })
 
   it('reads gzipped JSON, and reports progress', () => {
     const shares: number[] = []
     const lines = ['invoke', 'ok'].map((type) => `{"process": 0, "type": "${type}", "f": "increment", "value": null}\n`).join('')
-    const found = verifyText(gzipSync(lines), { onProgress: (share) => shares.push(share) })
+    const found = verifyText(gzipSync(lines), { onProgress: (share) => shares.push(share), accept: ['no-reads'] })
     expect([found.format, found.model, found.decision.verdict]).toEqual(['jepsen-json', 'counter', 'holds'])
     expect(shares.at(-1)).toBe(1)
   })

@@ -1,5 +1,7 @@
 /** Checks a history file against the invariant of a Jepsen workload: bank, counter, set, long-fork, kafka or broadcast. */
 
+import { type MergedCaveats, mergeCaveats } from '../../core/caveats.ts'
+import { type AcceptOptions, acceptRule } from '../../core/check-options.ts'
 import { clock } from '../../core/clock.ts'
 import { HistoryError } from '../../core/history-error.ts'
 import { badHistoryOption } from '../../core/history-options.ts'
@@ -10,7 +12,7 @@ import { isList, isRecord, keyOf } from '../../core/value.ts'
 import type { HistoryEvent, Reading, Value, WorkloadDecision, WorkloadName } from '../../properties/index.ts'
 import { workloads } from '../../properties/isolation/workloads/index.ts'
 import { UnknownOperationsError } from '../../properties/isolation/workloads/objects.ts'
-import { toWarnings } from '../../properties/review/caveat.ts'
+import { concludeWorkload, getFormalVerdict } from '../../properties/review/workloads.ts'
 import type { FieldMap } from '../formats/field-map.ts'
 import type { FormatName } from '../formats/formats.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
@@ -26,12 +28,13 @@ import {
 } from '../reading/history-files.ts'
 import type { HistoryRepairs } from '../reading/repairs.ts'
 import { openTiesReason, separateOverlaps, settleOpenTies } from '../reading/ties.ts'
+import { listOrderGaps } from '../reading/time-requirements.ts'
 import { reviewAmbiguities } from './ambiguities.ts'
 import { inferWorkload } from './infer-workload.ts'
 import { suggestOperationMapping } from './unknown-operations.ts'
 
 /** The options of `verifyWorkloadFile`. */
-export interface VerifyWorkloadOptions extends ReadFileOptions {
+export interface VerifyWorkloadOptions extends ReadFileOptions, AcceptOptions {
   /** Overrides the workload, which is otherwise inferred from the operations. */
   readonly model?: WorkloadName
   /** The initial state: a bank's balances by account or their total, a counter's value, or a set's elements. */
@@ -46,7 +49,7 @@ export interface VerifyWorkloadOptions extends ReadFileOptions {
 }
 
 /** The result of `verifyWorkloadFile`: the verdict, and how the file was interpreted. */
-export interface WorkloadVerdict {
+export interface WorkloadVerdict extends MergedCaveats {
   readonly kind: 'workload'
   readonly file: string
   readonly format: FormatName
@@ -65,8 +68,6 @@ export interface WorkloadVerdict {
   readonly options: Pick<VerifyWorkloadOptions, 'initial' | 'negativeBalances' | 'nil'>
   /** How the columns of a table were read, including those that were recognized by name. */
   readonly map?: FieldMap
-  /** Complete sentences about input that was not used or had to be interpreted, and about options that had no effect. */
-  readonly warnings: readonly string[]
   readonly decision: WorkloadDecision
   readonly seconds: number
 }
@@ -90,15 +91,17 @@ export function verifyWorkloadFile(path: string, options: VerifyWorkloadOptions 
       initial: true,
       negativeBalances: true,
       nil: ['value', 'unknown'],
+      accept: acceptRule,
     },
     badHistoryOption,
   )
   const notes = new ReadNotes()
   const found = checkWorkload(path, options, notes)
-  const review = reviewAmbiguities(notes, [found.decision.verdict], (other) => [
-    checkWorkload(path, { ...options, model: found.model }, other).decision.verdict,
+  const review = reviewAmbiguities(notes, [getFormalVerdict(found.decision)], (other) => [
+    getFormalVerdict(checkWorkload(path, { ...options, model: found.model }, other).decision),
   ])
-  return { ...found, ...(notes.map && { map: notes.map }), warnings: [...notes.warnings, ...review.warnings, ...found.warnings] }
+  const decision = concludeWorkload(found.decision, mergeCaveats([notes.caveats, review, found]), options)
+  return { ...found, ...(notes.map && { map: notes.map }), ...mergeCaveats([decision]), decision }
 }
 
 function checkWorkload(path: string, options: VerifyWorkloadOptions, notes: ReadNotes): WorkloadVerdict {
@@ -153,11 +156,11 @@ function checkWorkload(path: string, options: VerifyWorkloadOptions, notes: Read
       ...(negativeBalances === undefined ? {} : { negativeBalances }),
       ...(nil && { nil }),
     },
+    gaps: listOrderGaps(open),
+    untested: describeSkippedReads(history, nil),
     warnings: [
       ...describeUnusedReadOptions(open, options),
       ...describeUnusedOptions([['--nil', nil !== undefined && !history.some(isNilRead), 'no read returned nil']]),
-      ...describeSkippedReads(history, nil),
-      ...toWarnings(decision.caveats ?? []),
     ],
     decision,
     seconds: (clock.now() - started) / 1000,

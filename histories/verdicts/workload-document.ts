@@ -34,6 +34,8 @@ export function workloadDocument(found: WorkloadVerdict): Readonly<Record<string
     setAside,
     ...repairsField(mended),
     ...(found.map && { map: found.map }),
+    gaps: found.gaps,
+    untested: found.untested,
     warnings: found.warnings,
   }
 }

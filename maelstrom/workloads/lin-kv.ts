@@ -3,7 +3,7 @@ import type { Random } from '../../core/random.ts'
 import { isList } from '../../core/value.ts'
 import { showConsistency } from '../../histories/drawing/show-history.ts'
 import { casRegister, operationsOf, type Spec, type Value } from '../../properties/index.ts'
-import { isVacuousWorkload } from '../../properties/review/caveat.ts'
+import { isVacuousWorkload } from '../../properties/review/sample.ts'
 import { reviewHistory } from '../../properties/verify.ts'
 import {
   type ClientRequest,
@@ -52,7 +52,7 @@ function generateOperations(random: Random, count: number): readonly ClientReque
 }
 
 function checkLinKv({ history }: ObservedRun): WorkloadResult {
-  const { result, ...review } = reviewHistory(history, casRegister)
+  const { result, caveats: review } = reviewHistory(history, casRegister)
   const swaps = completedRequests(history, 'cas').length
   const { decision, verdict, key } = result
   const reason =

@@ -5,7 +5,7 @@ import { isolationReason, showIsolation } from '../../histories/drawing/show-iso
 import { equal, isolationLevelOf, showValue, tableOf, transactionsOf, type Value } from '../../properties/index.ts'
 import { reviewIsolation } from '../../properties/isolation/verify-isolation.ts'
 import { integerOf } from '../../properties/isolation/workloads/integer.ts'
-import { isVacuousWorkload } from '../../properties/review/caveat.ts'
+import { isVacuousWorkload } from '../../properties/review/sample.ts'
 import {
   BadAnswer,
   type ClientRequest,
@@ -73,7 +73,7 @@ function isFilledIn(write: Write, requested: Value, answered: Value): boolean {
 
 function checkTransactions(write: Write, { history }: ObservedRun, { level = defaultLevel }: WorkloadCheckOptions): WorkloadResult {
   const name = isolationLevelOf(level) ?? defaultLevel
-  const { result, ...review } = reviewIsolation(tableOf(transactionsOf(history)), { levels: [name] })
+  const { result, caveats: review } = reviewIsolation(tableOf(transactionsOf(history)), { levels: [name] })
   const [checked] = result.levels
   const verdict = checked?.verdict === 'holds' || checked?.verdict === 'violated' ? checked.verdict : 'unknown'
   const steps = completedRequests(history, 'txn').flatMap(({ result }) => result as readonly (readonly Value[])[])

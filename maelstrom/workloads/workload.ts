@@ -3,7 +3,7 @@ import type { Random } from '../../core/random.ts'
 import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
 import type { HistoryEvent, OracleVerdict, Value } from '../../properties/index.ts'
 import type { Integer } from '../../properties/isolation/workloads/integer.ts'
-import type { CaveatSet } from '../../properties/review/caveat.ts'
+import type { SampleCaveats } from '../../properties/review/sample.ts'
 import { type Body, bodyText } from '../message.ts'
 
 export interface ClientRequest {
@@ -69,7 +69,7 @@ export interface WorkloadResult {
    * The caveats of the verdict, if it is that of a consistency or isolation level.
    * @hidden
    */
-  readonly review?: CaveatSet
+  readonly review?: SampleCaveats
   /** Formats the evidence for printing. */
   show(options: TextOptions): string
 }

@@ -7,16 +7,17 @@
  */
 
 import { Budget, withinLimits } from '../../core/budget.ts'
-import type { SharedCheckResult } from '../../core/caveats.ts'
+import { acceptGaps, type MergedCaveats } from '../../core/caveats.ts'
+import { type AcceptOptions, acceptRule } from '../../core/check-options.ts'
 import { clock } from '../../core/clock.ts'
 import { sortBy } from '../../core/collections.ts'
 import { HistoryError } from '../../core/history-error.ts'
 import { badHistoryOption, type LimitOptions, limitOptionRules, resolveLimits, withTimeLeft } from '../../core/history-options.ts'
 import { suggest } from '../../core/names.ts'
 import { type OptionRules, validateOptions } from '../../core/options.ts'
-import { toWarnings } from '../review/caveat.ts'
-import type { Review } from '../review/rule.ts'
-import { reviewTransactions } from '../review/transactions.ts'
+import { limitRecheck } from '../review/recheck.ts'
+import { listCaveats, type Review } from '../review/rule.ts'
+import { applyIsolationGaps, reviewTransactions, type TransactionContext } from '../review/transactions.ts'
 import type { Anomaly, AnomalyName } from './anomaly.ts'
 import { checkAmbiguousReads, type IsolationDetail } from './check-ambiguous-reads.ts'
 import { findCycleAnomalies } from './cycles/cycle-anomalies.ts'
@@ -36,8 +37,8 @@ import { vacuityReason } from './vacuity.ts'
 import { decideWeak, type WeakBase, weakBases } from './weak-levels/weak-levels.ts'
 
 /** The options of `verifyIsolation`: the levels to check, how to infer dependencies, and the limits. */
-export interface IsolationOptions extends Omit<InferOptions, 'fracturedReads'>, LimitOptions {
-  /** The levels to check. Defaults to `serializable` only. They share the time and memory limits. */
+export interface IsolationOptions extends Omit<InferOptions, 'fracturedReads'>, LimitOptions, AcceptOptions {
+  /** The levels to check, which share the time and memory limits. Defaults to `strict-serializable`, or without times to `serializable`. */
   readonly levels?: readonly IsolationLevel[]
   /**
    * Whether to look for all anomalies, including those that no requested level forbids. Defaults to true if several levels are requested.
@@ -52,13 +53,14 @@ export const isolationOptionNames: OptionRules<IsolationOptions> = {
   ...limitOptionRules,
   anomalies: true,
   onStage: true,
+  accept: acceptRule,
   neverWritten: ['violation', 'ignored'],
   versions: ['sequential', 'real-time', 'linearizable'],
 }
 
 /**
- * Checks a table of transactions against isolation levels, and reports its anomalies. A level is `unknown` if a limit is reached or the
- * history has nothing to check. The result has `warnings` if no read or no write was committed.
+ * Checks a table of transactions against isolation levels, and reports its anomalies. A level is `unknown` if a limit is reached, the
+ * history has nothing to check, or a gap is open, as when no read or no write was committed.
  *
  * @throws HistoryError `option` for an unknown level
  * @example
@@ -66,24 +68,34 @@ export const isolationOptionNames: OptionRules<IsolationOptions> = {
  * const { levels } = verifyIsolation(table, { levels: ['snapshot-isolation', 'serializable'] })
  * for (const { level, verdict } of levels) console.log(level, verdict)
  */
-export function verifyIsolation(
-  table: TransactionTable,
-  options: IsolationOptions = {},
-): IsolationResult & Pick<SharedCheckResult, 'warnings'> {
-  const { result, caveats } = reviewIsolation(table, options)
-  return Object.assign(result, { warnings: toWarnings(caveats) })
+export function verifyIsolation(table: TransactionTable, options: IsolationOptions = {}): IsolationResult & MergedCaveats {
+  const review = reviewIsolation(table, options)
+  const caveats = acceptGaps(listCaveats(review), options.accept, review.result.weakest.length === 0)
+  return Object.assign(applyIsolationGaps(review.result, caveats), caveats)
 }
 
-/** Like `verifyIsolation`, but returns the caveats with their kinds. */
+/** Like `verifyIsolation`, but leaves the gaps to the caller. */
 export function reviewIsolation(table: TransactionTable, options: IsolationOptions): Review<IsolationResult> {
-  return reviewTransactions(decideIsolation(table, options), { table, options })
+  const first = decideIsolation(table, options)
+  return reviewTransactions(first, { table, options, ...prepareRecheck(table, options, first) })
+}
+
+/** Returns the means for the review of `first` to check the table again, if there is time for that. */
+export function prepareRecheck(
+  table: TransactionTable,
+  options: IsolationOptions,
+  first: IsolationResult,
+): Pick<TransactionContext, 'recheck'> {
+  const { versions: _, ...others } = options
+  const limited = limitRecheck(others, first.seconds)
+  return limited === null ? {} : { recheck: (levels, order) => decideIsolation(table, { ...limited, ...order, levels, anomalies: false }) }
 }
 
 /** Returns the formal verdicts, before their review. */
 export function decideIsolation(table: TransactionTable, options: IsolationOptions): IsolationResult {
   validateOptions('verifyIsolation', options, isolationOptionNames, badHistoryOption)
   const started = clock.now()
-  const { levels = ['serializable'] } = options
+  const { levels = [table.hasTimes ? 'strict-serializable' : 'serializable'] } = options
   const other = levels.find((level) => !isolationLevels.includes(level))
   if (other !== undefined) throw new HistoryError('option', `unknown isolation level "${other}"${suggest(other, isolationLevels)}`)
   const anomalies = options.anomalies ?? levels.length > 1

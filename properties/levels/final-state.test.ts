@@ -109,9 +109,9 @@ describe('eventual with unmarked reads', () => {
     )
   })
 
-  it('warns only if it compared no two reads', () => {
-    expect(check('A w 1; B r -> 1').warnings).toEqual([expect.stringContaining('replicas were not compared')])
-    expect(check('A w 1; B r -> 1; C r -> 1').warnings).toEqual([])
+  it('says so only if it compared no two reads', () => {
+    expect(check('A w 1; B r -> 1').untested).toEqual([expect.stringContaining('replicas were not compared')])
+    expect(check('A w 1; B r -> 1; C r -> 1').untested).toEqual([])
   })
 })
 

@@ -1,18 +1,22 @@
 /**
- * Collects, in one pass over a history, the facts that decide how it is interpreted and that its warnings report. It works on events and
+ * Collects, in one pass over a history, the facts that decide how it is interpreted and that its caveats report. It works on events and
  * uses bounded memory, so it serves both in-memory and streamed histories.
  */
+import { type Caveats, mergeCaveats } from '../../core/caveats.ts'
+import { createGap } from '../../core/gaps.ts'
 import type { Reading } from '../../core/history-options.ts'
-import type { Value } from '../../core/value.ts'
+import { keyOf, type Value } from '../../core/value.ts'
 import { keyValueWithEmptyAsMissing, storesEmptyText } from '../empty-as-missing.ts'
 import type { HistoryEvent, PairingListener } from '../history.ts'
 import { isWithoutEffect, returnsValue } from '../operation.ts'
+import { classifyText } from '../outcome-fields.ts'
 import { classifyResult } from '../result-convention.ts'
 import { isRefusal } from '../signature.ts'
 import type { Spec } from '../spec.ts'
 import { isCustomSpec } from '../specs/index.ts'
 import { keyValue } from '../specs/key-value.ts'
 import { resolveLockExpiry } from '../specs/lock.ts'
+import { AnswerTally, manyCalls } from './calls.ts'
 import { ConflictStatuses } from './conflict-statuses.ts'
 import { withDeletedAsInitial } from './deleted-as-initial.ts'
 import { UpdateResults } from './update-results.ts'
@@ -29,6 +33,9 @@ export interface StartingPoint {
   readonly spec: Spec
   readonly initial: Value | undefined
 }
+
+/** The most keys that are kept to find one that is both read and updated. */
+const maxKeys = 10_000
 
 export class HistorySurvey implements PairingListener {
   readonly reading: Reading
@@ -47,6 +54,12 @@ export class HistorySurvey implements PairingListener {
   readonly #open = new Map<number | string, HistoryEvent>()
   /** The operations with a failure that may have been a refusal by the object. */
   readonly #failed = new Set<string>()
+  readonly #answers = new AnswerTally()
+  /** The keys of the successful reads and updates, and their numbers. It is null once a key has both, or there are too many keys. */
+  #keyUses: Record<'reads' | 'updates', { readonly keys: Set<string>; count: number }> | null = {
+    reads: { keys: new Set(), count: 0 },
+    updates: { keys: new Set(), count: 0 },
+  }
   #readsNull = false
   #storesEmptyText = false
 
@@ -69,7 +82,8 @@ export class HistorySurvey implements PairingListener {
     if (invocation !== undefined) this.addCompletion(invocation, event)
   }
 
-  addInvocation({ f, value = null }: HistoryEvent): void {
+  addInvocation({ f, value = null, time }: HistoryEvent): void {
+    this.#answers.addCall(f, time)
     if (!this.calls.has(f)) this.calls.set(f, { f, hasResult: false })
     if (storesEmptyText(f, value as Value)) this.#storesEmptyText = true
   }
@@ -83,7 +97,9 @@ export class HistorySurvey implements PairingListener {
     if (isObserver && type === 'ok' && value === null && this.reading.nil === 'unknown' && event.observed !== true) this.unknownReads++
     else if (hasFailed ? !isObserver && !isWithoutEffect(f, event, this.reading) : type === 'ok')
       (this.calls.get(invocation.f) as OperationCalls).hasResult = true
+    if (type === 'ok' || (type === 'fail' && this.#isAnswer(event, isObserver))) this.#answers.addAnswer(invocation.f, event.time)
     if (type !== 'ok') return
+    this.#addKeyUse(invocation, isObserver)
     if (isObserver) {
       if (value === null) this.#readsNull = true
       else if (value === '' && event.observed === true) this.#storesEmptyText = true
@@ -95,6 +111,34 @@ export class HistorySurvey implements PairingListener {
     if (kind === 'real') this.hasRealResults = true
     else if (kind === 'echo') this.echoing.add(invocation.f)
     this.updateResults.add(invocation, event)
+  }
+
+  /** Whether a failure is the object's answer: one that is checked, or a failed update whose error, if it has one, reports a conflict. */
+  #isAnswer(failure: HistoryEvent, isObserver: boolean): boolean {
+    const { f, error } = failure
+    if (!isWithoutEffect(f, failure, this.reading)) return true
+    return (
+      !isObserver && !isWithoutEffect(f, failure, { fail: 'observed' }) && (typeof error !== 'string' || classifyText(error) === 'conflict')
+    )
+  }
+
+  #addKeyUse({ key = null }: HistoryEvent, isRead: boolean): void {
+    if (this.#keyUses === null) return
+    const { reads, updates } = this.#keyUses
+    const [own, other] = isRead ? [reads, updates] : [updates, reads]
+    const name = keyOf(key)
+    own.keys.add(name)
+    own.count++
+    if (other.keys.has(name) || own.keys.size > maxKeys || this.#spec.partition !== undefined) this.#keyUses = null
+  }
+
+  /** Returns the caveats about calls that got no answer, and about reads that could not have seen an update. */
+  reviewCalls(): Caveats {
+    const { reads, updates } = this.#keyUses ?? {}
+    if (reads === undefined || updates === undefined || Math.min(reads.count, updates.count) < manyCalls) return this.#answers.review()
+    const [[read], [updated]] = [reads.keys, updates.keys]
+    const cause = `No key is both read and updated. The first read is of ${read}, and the first update of ${updated}.`
+    return mergeCaveats([this.#answers.review(), { gaps: [createGap('unread-updates', { cause })] }])
   }
 
   /**

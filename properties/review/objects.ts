@@ -1,12 +1,12 @@
 /** The review of a verdict on a history of objects, such as registers and queues. */
 import { type ConsistencyResult, isUnopposed, noSessions } from '../decision.ts'
-import { describeMissingPartition } from '../partition.ts'
-import type { Spec } from '../spec.ts'
+import { requirePartition } from '../partition.ts'
 import { suggestDeletedAsInitial } from './deleted-as-initial.ts'
 import { reviewObjectActivity } from './object-activity.ts'
 import type { ObjectContext } from './object-context.ts'
+import { formatFailOption } from './refusals.ts'
 import { explainReturnedRefusals } from './returned-refusals.ts'
-import { applyRules, type Review, type ReviewRule, type Revision, warn } from './rule.ts'
+import { applyRules, type Review, type ReviewRule, type Revision } from './rule.ts'
 import { reconsiderInitialValue } from './unknown-start.ts'
 
 /** The rules that may change the verdict come first, so that the caveats describe the final one. */
@@ -16,11 +16,11 @@ const rules: readonly ReviewRule<ConsistencyResult, ObjectContext>[] = [
   (result, { survey, spec, recheck }) => survey.conflictStatuses.review(result, spec, recheck),
   (result, { survey, spec, options: { initial = spec.initial }, recheck }) => survey.updateResults.review(result, spec, initial, recheck),
   explainMissingSessions,
-  ({ objects }, { spec }) => warn('missing-partition', describeMissingPartition(spec, objects)[0]),
   reviewObjectActivity,
-  warnOfEchoes,
-  warnOfOmittedFailures,
-  warnOfUncomparedReads,
+  (result, { survey }) => (isUnopposed(result) ? { standalone: survey.reviewCalls() } : undefined),
+  describeEchoes,
+  describeOmittedFailures,
+  reviewFinalReads,
   (result, { survey, spec, options: { initial = spec.initial }, recheck }) =>
     survey.calls.has('delete') ? suggestDeletedAsInitial(result, spec, initial, recheck) : undefined,
   explainReturnedRefusals,
@@ -29,8 +29,10 @@ const rules: readonly ReviewRule<ConsistencyResult, ObjectContext>[] = [
 /**
  * Reviews the verdict on one level.
  * @throws UnexplainedResultsError if the history is linearizable only without results that look like previous values
+ * @throws HistoryError `specification` as `requirePartition` does
  */
 export function reviewObjects(first: ConsistencyResult, context: ObjectContext): Review<ConsistencyResult> {
+  requirePartition(context.spec, first.objects)
   return applyRules(rules, first, context)
 }
 
@@ -47,32 +49,25 @@ function explainMissingSessions(result: ConsistencyResult, { listEvents }: Objec
   return hasSession ? { result: { ...result, decision: { ...noSessions, reason } } } : undefined
 }
 
-function warnOfEchoes(result: ConsistencyResult, { survey }: ObjectContext): Revision {
-  if (survey.hasRealResults) return { refuted: ['echoed-results'] }
-  if (survey.echoing.size === 0 || !isUnopposed(result)) return undefined
-  return warn(
-    'echoed-results',
-    `Every result of ${[...survey.echoing].join(' and ')} equals its argument, so the results were treated as echoes (Jepsen's convention) and not ` +
-      'checked. If they are real results, add the field "observed": true to the completions.',
-  )
+function describeEchoes(result: ConsistencyResult, { survey }: ObjectContext): Revision {
+  if (survey.hasRealResults || survey.echoing.size === 0 || !isUnopposed(result)) return undefined
+  const remedy = 'If they are real results, add the field "observed": true to the completions.'
+  return { untested: [...survey.echoing].map((f) => `The results of ${f}, which echo its arguments, as in Jepsen. ${remedy}`) }
 }
 
-function warnOfOmittedFailures({ verdict }: ConsistencyResult, { survey, spec, statedReading }: ObjectContext): Revision {
+/** The failures that remain omitted are those which the specification was not seen to define; see refusals.ts. */
+function describeOmittedFailures({ verdict }: ConsistencyResult, { survey, spec, statedReading }: ObjectContext): Revision {
   const omitted = verdict === 'holds' ? survey.listOmittedFailures(statedReading) : []
-  if (omitted.length === 0) return undefined
-  const remedy = "set reading.fail to 'observed' for them; otherwise set it to 'did-not-happen'"
-  return warn('omitted-failures', describeOmittedFailures(spec, omitted, remedy))
+  const describe = (f: string): string =>
+    `The failures of ${f} were omitted. If they are refusals that ${spec.name} defines, add ${formatFailOption(f, 'observed')}.`
+  return omitted.length === 0 ? undefined : { untested: omitted.map(describe) }
 }
 
-export function describeOmittedFailures({ name }: Spec, operations: readonly string[], remedy: string): string {
-  return `The failures of ${operations.join(' and ')} were omitted. If they are refusals that ${name} defines, ${remedy}.`
-}
+/** The scope of `eventual` with one final read for each key, which is still compared with the acknowledged updates. */
+export const uncomparedReplicas =
+  'No key has two final reads, so replicas were not compared. Read each replica with its own client, or mark those reads as final.'
 
-function warnOfUncomparedReads({ decision }: ConsistencyResult): Revision {
+function reviewFinalReads({ decision }: ConsistencyResult): Revision {
   if (decision.verdict !== 'holds') return undefined
-  if (!decision.isUncompared) return { refuted: ['uncompared-reads'] }
-  return warn(
-    'uncompared-reads',
-    'No key has two final reads, so replicas were not compared. Read each replica with its own client, or mark those reads as final.',
-  )
+  return decision.isUncompared ? { untested: [uncomparedReplicas] } : { closed: [uncomparedReplicas] }
 }

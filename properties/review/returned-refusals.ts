@@ -9,7 +9,7 @@ import { acknowledgement, deleteResult } from '../signature.ts'
 import type { Operation, Spec } from '../spec.ts'
 import { isCustomSpec } from '../specs/index.ts'
 import type { ObjectContext } from './object-context.ts'
-import { type Revision, warn } from './rule.ts'
+import type { Revision } from './rule.ts'
 
 /** Returns whether a specification prescribes the result of an operation. It may then define refusals itself. */
 export function prescribesResult(spec: Spec, { f, input, key }: Pick<Operation, 'f' | 'input' | 'key'>): boolean {
@@ -41,7 +41,7 @@ export function explainReturnedRefusals(
   })
   const renumbered = relaxed.map((operation, id) => ({ ...operation, id }))
   if (checkLevel(renumbered, spec, withTimeLeft({ ...options, level, evidence: 'any' }, seconds)).verdict !== 'holds') return undefined
-  return warn('returned-refusal', describeCountedRefusal(`${first.f} returned ${showValue(first.output, 60)}`))
+  return { standalone: { warnings: [describeCountedRefusal(`${first.f} returned ${showValue(first.output, 60)}`)] } }
 }
 
 /** Returns the warning that a violation depends on a result, such as `write returned {ok: false}`. */

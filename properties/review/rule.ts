@@ -3,15 +3,21 @@
  * verdict that rests on a guess, and add caveats to one that means less than it seems. The lists are in objects.ts, transactions.ts and
  * workloads.ts.
  */
-import type { Caveat, CaveatKind, CaveatSet } from './caveat.ts'
+import { type Caveats, type MergedCaveats, mergeCaveats } from '../../core/caveats.ts'
+import type { EventList } from '../history.ts'
+import { explainByErrors, reviewPendingCalls } from './calls.ts'
+import type { SampleCaveats } from './sample.ts'
 
-/** A reviewed result, with its caveats. */
-export interface Review<Result> extends CaveatSet {
+/** A reviewed result. Its verdict still ignores the gaps, since those of a sample are known only at its end. */
+export interface Review<Result> {
   readonly result: Result
+  readonly caveats: SampleCaveats
+  /** The further caveats of a history that is judged alone. They are about proportions, which mean nothing for one of many runs. */
+  readonly standalone: readonly Caveats[]
 }
 
 /** The output of a rule, which may replace the result and add caveats. It is undefined if the rule does not apply. */
-export type Revision<Result = never> = Partial<Review<Result>> | undefined
+export type Revision<Result = never> = (Partial<SampleCaveats> & { readonly result?: Result; readonly standalone?: Caveats }) | undefined
 
 export type ReviewRule<Result, Context> = (result: Result, context: Context) => Revision<Result>
 
@@ -21,19 +27,22 @@ export function applyRules<Result, Context>(
   first: Result,
   context: Context,
 ): Review<Result> {
-  const caveats: Caveat[] = []
-  const refuted: CaveatKind[] = []
+  const revisions: NonNullable<Revision<Result>>[] = []
   let result = first
   for (const rule of rules) {
     const revision = rule(result, context)
-    if (revision?.result !== undefined) result = revision.result
-    if (revision?.caveats !== undefined) caveats.push(...revision.caveats)
-    if (revision?.refuted !== undefined) refuted.push(...revision.refuted)
+    if (revision !== undefined) revisions.push(revision)
+    result = revision?.result ?? result
   }
-  return { result, caveats, refuted }
+  const caveats = Object.assign(mergeCaveats(revisions), { closed: revisions.flatMap(({ closed = [] }) => closed) })
+  return { result, caveats, standalone: revisions.flatMap(({ standalone }) => standalone ?? []) }
 }
 
-/** Returns the revision that adds a caveat, or undefined if there is no text. */
-export function warn(kind: CaveatKind, text: string | undefined): Revision {
-  return text === undefined ? undefined : { caveats: [{ kind, text }] }
+/**
+ * Returns all caveats of a history that is judged alone.
+ * @param events the history, if it may come from a recorder. It then supplies errors and pending calls.
+ */
+export function listCaveats({ caveats, standalone }: Omit<Review<unknown>, 'result'>, events: EventList = []): MergedCaveats {
+  const { gaps, untested, warnings } = mergeCaveats([caveats, ...standalone, reviewPendingCalls(events)])
+  return { gaps: gaps.map((gap) => explainByErrors(gap, events)), untested, warnings }
 }

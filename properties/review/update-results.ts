@@ -11,7 +11,6 @@ import { classifyText, reportsFailure } from '../outcome-fields.ts'
 import { validateOutcomes } from '../outcomes.ts'
 import { acknowledgement, deleteResult, isDone } from '../signature.ts'
 import type { Apply, Operation, Spec } from '../spec.ts'
-import type { Caveat } from './caveat.ts'
 import type { Revision } from './rule.ts'
 
 /** The error for a valid history that is linearizable only if the results of its writes are ignored. */
@@ -73,7 +72,7 @@ export class UpdateResults {
   }
 
   /**
-   * Reconsiders a verdict in the light of the values that updates returned, and adds warnings about them.
+   * Reconsiders a verdict in the light of the values that updates returned, and states which were not checked.
    * @param recheck checks the same history at the same level against another specification
    * @throws HistoryError `history-operation` if the history is linearizable only without results that look like previous values
    */
@@ -84,16 +83,13 @@ export class UpdateResults {
     const names = [...this.#informative.keys()].filter((f) => isOrdered || !this.#reportsExistence(f))
     const suspects = this.#spec.access === null ? [] : names.filter((f) => this.#mayBePrevious(f, initial))
     const ignored = names.filter((f) => !isOrdered || result.verdict !== 'holds' || !suspects.includes(f))
-    const caveats = ignored.map((f): Caveat => {
-      const text = `The values that ${f} returned, such as ${this.#example(f)}, were not checked. If they do not matter, return or record null.`
-      return { kind: 'ignored-results', subject: f, text }
-    })
-    if (result.verdict !== 'holds' || suspects.length === 0) return { caveats }
+    const untested = ignored.map((f) => `The values that ${f} returned were not checked. If they do not matter, return or record null.`)
+    if (result.verdict !== 'holds' || suspects.length === 0) return { untested }
     const appendModes: readonly AppendResult[] = suspects.includes('append') ? ['previous', 'new'] : ['previous']
     const verdicts: ConsistencyResult['verdict'][] = []
     for (const mode of isOrdered ? appendModes : [])
       if (!verdicts.includes('holds')) verdicts.push(recheck(withCheckedResults(spec, suspects, mode)).verdict)
-    if (isOrdered ? verdicts.includes('holds') : this.#returnsOnlyWrittenValues(suspects, initial)) return { caveats }
+    if (isOrdered ? verdicts.includes('holds') : this.#returnsOnlyWrittenValues(suspects, initial)) return { untested }
     const subject = `the values that ${suspects.join(' and ')} returned`
     const remedy = 'if they do not matter, record null as the value of these completions'
     // At a weaker level an error would hide the violations of stronger ones.
@@ -105,16 +101,12 @@ export class UpdateResults {
       )
     }
     const reason = `the level holds if ${subject} are ignored, but they may be incorrect previous values; ${remedy}`
-    return { result: withAmbiguity(result, reason), caveats }
+    return { result: withAmbiguity(result, reason), untested }
   }
 
   /** Whether `f` is a delete that returns only whether its key existed, as a boolean or as a count like that of Redis's `DEL`. */
   #reportsExistence(f: string): boolean {
     return f === 'delete' && this.#updates.every((update) => update.f !== f || isBit(update.output) || typeof update.output === 'boolean')
-  }
-
-  #example(f: string): string {
-    return showValue(this.#informative.get(f)?.output ?? null, 40)
   }
 
   #writtenValues(): Set<string> {

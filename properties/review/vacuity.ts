@@ -1,4 +1,4 @@
-import type { Caveat, CaveatKind } from './caveat.ts'
+import { createGap, type Gap } from '../../core/gaps.ts'
 import type { Revision } from './rule.ts'
 
 /**
@@ -8,16 +8,15 @@ import type { Revision } from './rule.ts'
 export type Activity = 'succeeded' | 'not-tried' | { readonly failure: string }
 
 export function decideVacuity(reads: Activity, updates: Activity): Revision {
-  const caveats: Caveat[] = []
-  const refuted: CaveatKind[] = []
-  const decide = (kind: CaveatKind, noun: string, activity: Activity): void => {
-    if (activity === 'succeeded') refuted.push(kind)
-    else if (activity !== 'not-tried')
-      caveats.push({ kind, text: `The verdict is weak evidence, because no ${noun} succeeded: ${activity.failure}.` })
+  const gaps: Gap[] = []
+  const closed: string[] = []
+  const decide = (noun: 'read' | 'update', activity: Activity): void => {
+    if (activity === 'succeeded') closed.push(`no-${noun}s`)
+    else if (activity !== 'not-tried') gaps.push(createGap(`no-${noun}s`, { cause: `No ${noun} succeeded: ${activity.failure}.` }))
   }
-  decide('no-reads', 'read', reads)
-  decide('no-updates', 'update', updates)
-  return { caveats, refuted }
+  decide('read', reads)
+  decide('update', updates)
+  return { gaps, closed }
 }
 
 /** Returns the activity of calls of which none succeeded. The text has no count, so that it is also true of a sample of histories. */

@@ -1,42 +1,51 @@
 /** The review of the verdict on the invariant of a workload. */
+import { acceptGaps, type Caveats, describeOpenGaps, mergeCaveats } from '../../core/caveats.ts'
+import type { AcceptOptions } from '../../core/check-options.ts'
+import type { WorkloadObject } from '../isolation/workloads/objects.ts'
 import type { WorkloadDecision } from '../isolation/workloads/workload.ts'
-import { formatCount } from '../levels/phrases.ts'
 import type { Operation } from '../spec.ts'
-import { toWarnings } from './caveat.ts'
-import { applyRules, type ReviewRule, type Revision } from './rule.ts'
+import { reviewAnswers } from './calls.ts'
+import { applyRules, listCaveats, type ReviewRule, type Revision } from './rule.ts'
 import { decideVacuity, describeFailedCalls } from './vacuity.ts'
 
 /** The input of the rules for a workload. */
 export interface WorkloadContext {
+  readonly objects: readonly WorkloadObject[]
+  /** The caveats that the workload's own checker has for a pass. */
+  readonly caveats?: Caveats
   /** The updates, including failed ones. Workloads that pass only if a read saw an update need not list them. */
   readonly updates?: readonly Operation[]
   /** Returns whether a read saw the effect of an update. */
   readonly hasVisibleUpdate?: () => boolean
 }
 
-const rules: readonly ReviewRule<WorkloadDecision, WorkloadContext>[] = [reviewWorkloadActivity, warnOfToleratedAnomalies]
+const rules: readonly ReviewRule<WorkloadDecision, WorkloadContext>[] = [
+  reviewWorkloadActivity,
+  (_, { objects }) => {
+    const calls = objects.flatMap(({ operations }) => operations)
+    return { standalone: reviewAnswers(calls.length, calls.filter(({ completion }) => completion !== 'info').length) }
+  },
+  (_, { caveats = {} }) => ({ standalone: caveats }),
+]
 
-/** Returns the decision with the caveats of a pass. */
-export function reviewWorkload(first: WorkloadDecision, context: WorkloadContext = {}): WorkloadDecision {
-  if (first.verdict !== 'holds') return first
-  const { result, caveats } = applyRules(rules, first, context)
-  if (caveats.length === 0) return result
-  return Object.defineProperty({ ...result, warnings: toWarnings(caveats) }, 'caveats', { value: caveats })
+/** Adds the caveats of a pass to a decision, and withdraws the pass if one is an open gap. */
+export function reviewWorkload(first: WorkloadDecision, context: WorkloadContext, options: AcceptOptions): WorkloadDecision {
+  return first.verdict === 'holds' ? concludeWorkload(first, listCaveats(applyRules(rules, first, context)), options) : first
+}
+
+/** Returns the verdict that a decision has without its gaps. Only a pass gets any. */
+export function getFormalVerdict({ verdict, gaps }: WorkloadDecision): WorkloadDecision['verdict'] {
+  return gaps.length > 0 ? 'holds' : verdict
+}
+
+/** Adds caveats to a decision, and derives its verdict from the gaps that remain open. */
+export function concludeWorkload(decision: WorkloadDecision, further: Caveats, { accept }: AcceptOptions): WorkloadDecision {
+  const isPass = getFormalVerdict(decision) === 'holds'
+  const caveats = acceptGaps(mergeCaveats([isPass ? further : { ...further, gaps: [] }, decision]), accept, isPass)
+  return { ...decision, ...caveats, ...(isPass && { verdict: describeOpenGaps(caveats) === null ? 'holds' : 'unknown' }) }
 }
 
 function reviewWorkloadActivity({ isUnread, note }: WorkloadDecision, { updates = [], hasVisibleUpdate }: WorkloadContext): Revision {
   const hasUpdated = updates.some(({ completion }) => completion === 'ok') || hasVisibleUpdate?.()
   return decideVacuity(isUnread ? { failure: note } : 'succeeded', hasUpdated ? 'succeeded' : describeFailedCalls(updates))
-}
-
-const warningsByCount: Readonly<Record<string, (count: number) => string>> = {
-  'duplicate-elements': (count) => `Reads returned ${formatCount(count, 'message')} more than once, which Maelstrom allows.`,
-  unseen: (count) => `The polls ended before ${formatCount(count, 'acknowledged message')}, whose loss would not have been detected.`,
-  'null-read': (count) => `${formatCount(count, 'read')} returned nil and could not be checked.`,
-}
-
-/** Warns of the observations that a user should notice although they are not violations. */
-function warnOfToleratedAnomalies({ counts, warnings = [] }: WorkloadDecision): Revision {
-  const texts = [...warnings, ...[...counts].flatMap(([name, count]) => warningsByCount[name]?.(count) ?? [])]
-  return { caveats: texts.map((text) => ({ kind: 'tolerated-anomaly', subject: text, text })) }
 }

@@ -5,7 +5,7 @@ import { badOption, thrownText } from '../../core/errors.ts'
 import { createGap, describeGap, type Gap } from '../../core/gaps.ts'
 import { redact } from '../../core/redact.ts'
 import { formatCount, joinWithAnd, plural } from '../../core/text/quantities.ts'
-import { findVacuity, toWarnings } from '../../properties/review/caveat.ts'
+import { findVacuity } from '../../properties/review/sample.ts'
 import type { RequestGuard } from '../adapters/http/request-guard.ts'
 import { concludeSearch, RunCaveats } from '../coverage.ts'
 import { listUntriedStarts } from '../scheduler/microtasks.ts'
@@ -75,7 +75,7 @@ export class OperationsCoverage extends RunCaveats {
     const warnings = [
       ...this.warnings,
       ...(isReplay || this.#hasEvidence ? [] : [noEvidence]),
-      ...(isReplay ? [] : toWarnings(judge.review.caveats)),
+      ...(isReplay ? [] : judge.review.warnings),
       ...describeAny(judge.varyingFields, (list) => `The parts of ${list} that vary between sequential runs were not compared.`),
       ...describeAny(isReplay ? [] : unusedEntries, (list) => `These entries of accept match no finding; remove them: ${list}.`),
       ...(teardownFailure === undefined ? [] : [`teardown failed: ${thrownText(teardownFailure.error)}`]),
@@ -91,6 +91,7 @@ export class OperationsCoverage extends RunCaveats {
     const untested = [
       ...this.listUntested(),
       ...listUntriedStarts(),
+      ...judge.review.untested,
       ...timeouts,
       ...this.assumptions,
       ...[...this.#duplicates.names].map(
@@ -119,8 +120,8 @@ export class OperationsCoverage extends RunCaveats {
       if (failure !== null)
         throw badOption(`checkRaces: ${name} was not checked, because it never succeeds: ${failure}; fix it, or catch an expected error`)
     }
-    const vacuity = findVacuity(judge.review.caveats)
-    if (vacuity !== null) throw badOption(`checkRaces: nothing was checked. ${vacuity}`)
+    const vacuity = findVacuity(judge.review)
+    if (vacuity !== undefined) throw badOption(`checkRaces: nothing was checked. ${vacuity.cause}`)
   }
 
   #listGaps(judge: ScenarioJudge, findings: FindingSet): Gap[] {

@@ -1,7 +1,7 @@
 /** Lists everything that is wrong with a run of a scenario, and confirms a symptom before it is reported. */
 import { sortBy } from '../../core/collections.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
-import { type CaveatSet, mergeCaveatSets, noCaveats } from '../../properties/review/caveat.ts'
+import { mergeSampleCaveats, noCaveats, type SampleCaveats } from '../../properties/review/sample.ts'
 import { ReplayStrategy } from '../search/replay-string.ts'
 import { hasHarmlessEvents, hasRetried, isReproducible, listAttempts, listRecoveries } from './events.ts'
 import { patiences, type ScenarioExecution, type ScenarioExecutor, type SequentialStep } from './executor.ts'
@@ -30,7 +30,7 @@ export class ScenarioJudge {
   /** The symptoms that have not recurred. */
   readonly unrepeatable: Set<string> = new Set()
   /** The merged caveats of the histories that a specification has passed. */
-  review: CaveatSet = noCaveats
+  review: SampleCaveats = noCaveats
   readonly #plan: OperationsPlan
   readonly #executor: ScenarioExecutor
   readonly #profile: ObjectProfile
@@ -172,7 +172,7 @@ export class ScenarioJudge {
     if (spec !== undefined) {
       const verdict = checkWithSpec(spec, execution, calls, this.#profile)
       if ('text' in verdict) return [verdict]
-      this.review = mergeCaveatSets(this.review, verdict)
+      this.review = mergeSampleCaveats(this.review, verdict)
       return []
     }
     const verdict = await findOrder(execution, calls, this.#createSource(execution.scenario))

@@ -3,7 +3,7 @@ import { sortBy } from '../../core/collections.ts'
 import type { Value } from '../../core/value.ts'
 import { isUnopposed } from '../../properties/decision.ts'
 import type { HistoryEvent } from '../../properties/history.ts'
-import type { CaveatSet } from '../../properties/review/caveat.ts'
+import type { SampleCaveats } from '../../properties/review/sample.ts'
 import type { Operation, Spec } from '../../properties/spec.ts'
 import { reviewHistory } from '../../properties/verify.ts'
 import { BlockingJudge } from '../concurrent/blocking.ts'
@@ -15,7 +15,12 @@ import { toSpecCall } from './spec-calls.ts'
 import { describeCall, describeHang, type Symptom } from './symptoms.ts'
 
 /** Returns the first symptom, or else the caveats of the pass. */
-export function checkWithSpec(spec: Spec, execution: Execution, all: readonly HistoryCall[], profile: ObjectProfile): Symptom | CaveatSet {
+export function checkWithSpec(
+  spec: Spec,
+  execution: Execution,
+  all: readonly HistoryCall[],
+  profile: ObjectProfile,
+): Symptom | SampleCaveats {
   // A call that was refused, or has given up waiting, must have had no effect.
   const effective = all.filter(({ isOptional, isResultUnknown }) => isResultUnknown || !isOptional)
   const timedOut = effective.filter(
@@ -50,7 +55,7 @@ export function checkWithSpec(spec: Spec, execution: Execution, all: readonly Hi
     if (stuck !== null)
       return { ...describeHang(findRecord(stuck, history)), explanation: `The specification ${spec.name} allows it to finish.` }
   }
-  return review
+  return review.caveats
 }
 
 /** Returns the events of the calls that precede a moment. */

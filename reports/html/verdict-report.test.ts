@@ -232,7 +232,7 @@ describe('the report of transactions', () => {
   }
 
   it('contains the cycle, with the reason and operations of each edge', () => {
-    const report = verdictReport(verifyTransactionsFile(example('write-skew.edn')), 'counterpoint verify')
+    const report = verdictReport(verifyTransactionsFile(example('write-skew.edn'), { levels: ['serializable'] }), 'counterpoint verify')
     const { transactions, edges, sentence, explanation, hasTimes } = viewOf(report)
     expect(report.header.sentence).toBe('not serializable')
     expect({ sentence, hasTimes }).toEqual({ sentence: 'write-skew (A5B). T1 must come before T2, and T2 before T1', hasTimes: true })

@@ -107,13 +107,13 @@ async function checkOperations(
   if (!levels.some((level) => writeOrderLevels.includes(level)))
     rejectFlags(flags, ['versions'], `transaction histories, session guarantees, ${finalStateLevels.join(' and ')}`)
   const { delta, quiet, versions } = flags
-  if (versions === 'linearizable')
-    throw new UserError('bad-option', '--versions linearizable: applies only to transaction histories; use real-time or sequential')
+  if (versions === 'linearizable' || versions === 'any')
+    throw new UserError('bad-option', `--versions ${versions}: applies only to transaction histories; use real-time or sequential`)
   // With a custom specification, the position of the first failure decides how wrapped values are read.
   const skipsMinimizing = isBrief && levels.every((level) => level === 'linearizable') && !(spec && isCustomSpec(spec))
   const { verifyFile } = await import('../../../histories/verdicts/verify-file.ts')
   return verifyFile(path, {
-    ...pick(flags, ['format', 'map', 'ties', 'timeUnit', 'independent', 'renumber', 'stream', 'algorithm', 'initial', 'k']),
+    ...pick(flags, ['format', 'map', 'ties', 'timeUnit', 'independent', 'renumber', 'stream', 'algorithm', 'initial', 'k', 'accept']),
     ...(delta && { deltaNs: delta * nanosecondsIn.ms }),
     ...(versions && { versions }),
     ...(quiet !== undefined && { quietNs: quiet * nanosecondsIn.ms }),
@@ -129,8 +129,8 @@ async function checkOperations(
 }
 
 async function checkTransactions({ path, isBrief: _, ...source }: HistorySource, flags: VerifyFlags): Promise<AnyVerdict> {
-  const levels = selectLevels(isolationLevels, flags.level ?? 'serializable')
-  if (levels.length === 0)
+  const levels = flags.level && selectLevels(isolationLevels, flags.level)
+  if (levels?.length === 0)
     throw new UserError(
       'bad-option',
       `--level ${flags.level}: does not apply to transactions; choose an isolation level (see ${launcher()} verify --help)`,
@@ -140,10 +140,10 @@ async function checkTransactions({ path, isBrief: _, ...source }: HistorySource,
   const model = transactionModels.find((one) => one === flags.model)
   const { verifyTransactionsFile } = await import('../../../histories/verdicts/verify-transactions.ts')
   return verifyTransactionsFile(path, {
-    ...pick(flags, ['format', 'map', 'ties', 'initial', 'renumber', 'versions', 'neverWritten', 'anomalies']),
+    ...pick(flags, ['format', 'map', 'ties', 'initial', 'renumber', 'versions', 'neverWritten', 'anomalies', 'accept']),
     ...(model && { model }),
     ...limitsOf(flags),
-    levels,
+    ...(levels && { levels }),
     ...source,
   })
 }
@@ -163,7 +163,7 @@ async function checkInvariant({ path, file, merge, onProgress }: HistorySource, 
     ['fail', 'neverWritten', 'deleted', 'timeUnit', 'versions', 'stream', 'anomalies', 'graph'],
     'levels other than invariant',
   )
-  const options = pick(flags, ['format', 'map', 'ties', 'independent', 'initial', 'renumber', 'negativeBalances', 'nil'])
+  const options = pick(flags, ['format', 'map', 'ties', 'independent', 'initial', 'renumber', 'negativeBalances', 'nil', 'accept'])
   const { verifyWorkloadFile } = await import('../../../histories/verdicts/verify-workload.ts')
   return verifyWorkloadFile(path, { ...options, ...(model && { model }), ...limitsOf(flags), file, merge, onProgress })
 }

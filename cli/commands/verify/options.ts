@@ -12,15 +12,15 @@ import { nanosecondsIn } from '../../../histories/formats/time-unit.ts'
 import type { FailReading, IsolationLevel, LevelName, Reading, Value } from '../../../properties/index.ts'
 import { isolationLevelOf, isolationLevels } from '../../../properties/isolation/lattice.ts'
 import { levelNames } from '../../../properties/levels/names.ts'
-import { formatOptions, integer, type OptionTable, type OptionValue, oneOf, optionGroup, text } from '../../options.ts'
+import { formatOptions, integer, type OptionTable, type OptionValue, oneOf, optionGroup, repeated, text } from '../../options.ts'
 import { commandText } from '../../output/command-text.ts'
-import type { ResultFlags } from '../../output/result.ts'
+import { acceptOption, type ResultFlags } from '../../output/result.ts'
 import { parseBytes, parseDuration } from '../../quantities.ts'
 
 /** The options that affect a verdict, and are sent to a queue worker. Durations are in milliseconds, sizes in bytes. */
 export interface HistoryFlags
   extends Reading,
-    Pick<VerifyFileOptions, 'format' | 'map' | 'ties' | 'timeUnit' | 'independent' | 'renumber' | 'stream' | 'k'>,
+    Pick<VerifyFileOptions, 'format' | 'map' | 'ties' | 'timeUnit' | 'independent' | 'renumber' | 'stream' | 'k' | 'accept'>,
     Pick<VerifyTransactionsOptions, 'versions' | 'anomalies'>,
     Pick<VerifyWorkloadOptions, 'negativeBalances'> {
   readonly model?: string
@@ -56,10 +56,11 @@ const failReading: OptionValue<NonNullable<Reading['fail']>> = { type: 'json', p
 
 export const historyOptions: OptionTable<HistoryFlags> = {
   model: what('--model <name>', 'specification name (see below) or file (default: detected from the history)', text),
-  level: what('--level <name>', 'level (see below) or `all` (default: linearizable; serializable for transactions)', {
+  level: what('--level <name>', 'level (see below) or `all` (default: linearizable; strict-serializable for transactions)', {
     type: 'string',
     parse: parseLevel,
   }),
+  accept: what(...acceptOption, repeated),
   format: reading('--format <name>', 'history format, if it cannot be detected from the content', oneOf(...Object.keys(formats))),
   nil: reading('--nil <meaning>', 'whether nil from a completed read is a real value or an unknown result', oneOf('value', 'unknown')),
   neverWritten: reading('--never-written <meaning>', 'how to treat reads of values that were never written', oneOf('violation', 'ignored')),
@@ -73,7 +74,7 @@ export const historyOptions: OptionTable<HistoryFlags> = {
   versions: reading(
     '--versions <assumption>',
     'how the writes of each key are ordered (session guarantees, final state, rw-register)',
-    oneOf('sequential', 'real-time', 'linearizable'),
+    oneOf('any', 'sequential', 'real-time', 'linearizable'),
   ),
   k: what('--k <n>', 'a read may return any of the n most recent writes (k-atomic, bounded-staleness)', integer(1)),
   map: reading(

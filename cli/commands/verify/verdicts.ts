@@ -1,6 +1,7 @@
 /** The text output of `verify`: a full report for one file, a table for several levels, and one line each for several files. */
 
 import type { AnyVerdict, FileVerdict, TransactionsVerdict, WorkloadVerdict } from '../../../api/histories.ts'
+import { type Caveats, labelCaveats } from '../../../core/caveats.ts'
 import { formatCount, plural } from '../../../core/text/quantities.ts'
 import { shellQuote } from '../../../core/text/shell-quote.ts'
 import { clip, renderLines, type StyledText, span, visible, wrap } from '../../../core/text/text.ts'
@@ -80,7 +81,7 @@ export function levelsText(found: FileVerdict, { width, colour }: TextOutputOpti
 }
 
 /** The data for a file's line in a multi-file summary. It is plain data, because it may come from a queue worker. */
-export interface FileSummary {
+export interface FileSummary extends Caveats {
   readonly file: string
   readonly verdict: OracleVerdict
   /** The level with the worst verdict, which the line shows. */
@@ -92,8 +93,6 @@ export interface FileSummary {
   /** The number of lines that contain no event. */
   readonly skippedLines: number
   readonly why: string
-  /** Absent if the file was not checked. */
-  readonly warnings?: readonly string[]
 }
 
 export function summaryOf(found: AnyVerdict): FileSummary {
@@ -107,18 +106,24 @@ export function summaryOf(found: AnyVerdict): FileSummary {
     allSeconds: secondsOf(found),
     skippedLines: found.setAside?.lines ?? 0,
     why,
+    gaps: found.gaps,
+    untested: found.untested,
     warnings: found.warnings,
   }
 }
 
-/** The line for one of several files, clipped to the width of a terminal, followed by its warnings. */
+/** The line for one of several files, clipped to the width of a terminal, followed by its caveats. */
 export function formatFileLine(summary: FileSummary, { width, colour }: TextOutputOptions, isTerminal: boolean): string {
-  const { file, result, extent, seconds, skippedLines, why, warnings = [] } = summary
+  const { file, result, extent, seconds, skippedLines, why } = summary
   const { sign, text: verdict, style } = verdictOf(result)
   const skippedNote = skippedLines > 0 ? `, ${plural(skippedLines, 'line')} skipped` : ''
   const text = ` ${visible(file)}: ${verdict}, ${extent}${skippedNote}, ${formatSeconds(seconds)}${why === '' ? '' : `: ${visible(why)}`}`
   const line = [span(sign, style), span(isTerminal ? clip(text, width - 1) : text)]
-  return renderLines([line, ...warnings.map((warning) => [span(`  warning: ${visible(warning)}`, 'yellow')])], colour)
+  return renderLines([line, ...formatCaveatLines(summary, '  ')], colour)
+}
+
+function formatCaveatLines(caveats: Caveats, margin: string): StyledText[] {
+  return labelCaveats(caveats, 'command').map(({ label, text }) => [span(`${margin}${label}: ${text}`, 'yellow')])
 }
 
 type BriefVerdict = readonly [result: Parameters<typeof verdictOf>[0], extent: string, seconds: number, why?: string | undefined]
@@ -194,9 +199,9 @@ function initialText({ initial }: Pick<Reading, 'initial'>): string[] {
   return initial === undefined ? [] : [`--initial ${shellQuote(keyOf(initial))}`]
 }
 
-/** Formats the footer: skipped lines, warnings, event counts and reading options. */
+/** Formats the footer: skipped lines, caveats, event counts and reading options. */
 function formatReadingFooter(found: AnyVerdict, events: number, choices: readonly string[], width: number): StyledText[] {
-  const { annotations, setAside, mended, warnings } = found
+  const { annotations, setAside, mended } = found
   const { renumbered = 0, calls = 0, areOfOneClient } = mended ?? {}
   const parts = [
     plural(events - calls, 'event'),
@@ -206,7 +211,7 @@ function formatReadingFooter(found: AnyVerdict, events: number, choices: readonl
     ...choices,
   ]
   const read = [
-    ...warnings.flatMap((warning) => wrap([span(`warning: ${visible(warning)}`, 'yellow')], { width, indent: 2 })),
+    ...formatCaveatLines(found, '').flatMap((line) => wrap(line, { width, indent: 2 })),
     ...(found.map ? wrap([span(`fields: ${visible(describeMap(found.map))}`, 'dim')], { width, indent: 2 }) : []),
     ...wrap([span(`parsed ${joinReadingNotes(parts)}`, 'dim')], { width, indent: 2 }),
   ]

@@ -16,7 +16,13 @@ function log(name: string, ...events: readonly string[]): void {
 
 log('register.log', '0 | :invoke | :write | 1', '0 | :ok | :write | 1', '1 | :invoke | :read | nil', '1 | :ok | :read | 2')
 log('queue.log', '0 | :invoke | :enqueue | 1', '0 | :ok | :enqueue | 1', '1 | :invoke | :dequeue | nil', '1 | :ok | :dequeue | 2')
-log('append.log', '0 | :invoke | :txn | [[:append 1 1]]', '0 | :ok | :txn | [[:append 1 1]]', '1 | :invoke | :txn | [[:r 1 nil]]')
+log(
+  'append.log',
+  '0 | :invoke | :txn | [[:append 1 1]]',
+  '0 | :ok | :txn | [[:append 1 1]]',
+  '1 | :invoke | :txn | [[:r 1 nil]]',
+  '1 | :ok | :txn | [[:r 1 [1]]]',
+)
 log('set.log', '0 | :invoke | :add | 1', '0 | :ok | :add | 1', '1 | :invoke | :read | nil', '1 | :ok | :read | #{}')
 
 describe('a log', () => {
@@ -40,6 +46,6 @@ describe('a log', () => {
   it('has its skipped lines counted in a multi-file summary', async () => {
     const { stdout } = await runCli(['verify', 'register.log', 'append.log'], { cwd: folder })
     expect(stdout).toMatch(/^✗ register\.log: not linearizable, 2 operations, 2 lines skipped, /)
-    expect(stdout).toMatch(/^✓ append\.log: serializable, 2 transactions, 2 lines skipped, /m)
+    expect(stdout).toMatch(/^✓ append\.log: strictly serializable, 2 transactions, 2 lines skipped, /m)
   })
 })

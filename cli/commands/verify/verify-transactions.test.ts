@@ -10,10 +10,11 @@ const example = resolve(import.meta.dirname, '../../../examples/write-skew.edn')
 writeFileSync(join(folder, 'plume.txt'), 'w(1,1,0,0)\nr(1,1,1,0)\n')
 
 describe('verify of transactions', () => {
-  it('checks serializability by default, and sets the exit status from the verdict', async () => {
+  it('checks strict serializability by default, names the strongest level that holds, and sets the exit status from the verdict', async () => {
     const { status, stdout } = await runCli(['verify', example])
     expect(status).toBe(1)
-    expect(stdout).toContain('not serializable')
+    expect(stdout).toContain('not strictly serializable')
+    expect(stdout.replaceAll(/\s+/g, ' ')).toContain('add --level strong-snapshot-isolation')
     expect(stdout.replaceAll(/\s+/g, ' ')).toContain(': a contradiction.')
     expect(await runCli(['verify', example, '--level', 'SI'])).toMatchObject({ status: 0 })
   })
@@ -42,7 +43,7 @@ describe('verify of transactions', () => {
     const { verdict, level, evidence, transactions } = JSON.parse(stdout)
     expect({ verdict, level, transactions }).toEqual({
       verdict: 'violated',
-      level: 'serializable',
+      level: 'strict-serializable',
       transactions: { committed: 3, aborted: 0, unknown: 0 },
     })
     expect(evidence.name).toBe('write-skew')

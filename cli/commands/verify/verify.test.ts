@@ -328,6 +328,8 @@ describe('--json', () => {
     expect({ status, stderr }).toEqual({ status: 1, stderr: '' })
     expect(JSON.parse(stdout)).toEqual({
       file: 'stale.edn',
+      gaps: [],
+      untested: [],
       warnings: [],
       model: 'register',
       level: 'linearizable',

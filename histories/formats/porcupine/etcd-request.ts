@@ -22,7 +22,7 @@ export function isEtcdRequest(input: Value): input is Fields {
 /** Translates a request and its response. Returns null for a defragmentation, which has no visible effect. */
 export function readEtcd(input: Fields, output: Value, outcomeFields: readonly OutcomeField[], notes: ReadNotes): PorcupineCall | null {
   const request = requestOf(input)
-  notes.warn('etcd watches', () => "Watches were not checked: etcd's tests save them in watch.json, which is not read.")
+  notes.limitScope('etcd watches', () => "Watches were not checked: etcd's tests save them in watch.json, which is not read.")
   if (request === null) return null
   const [f, argument] = request
   const response = fieldsOf(output)
@@ -33,7 +33,7 @@ export function readEtcd(input: Fields, output: Value, outcomeFields: readonly O
   const reportsFailure = [...outcomeFields, ...findOutcomeFields(response)].some(({ signal }) => isFailure(signal) || signal === 'missing')
   const hasError = (error ?? '') !== '' || (clientError ?? '') !== '' || reportsFailure
   const isUnknown = hasError || !isRecord(output) || isPersisted === true || isPartial === true
-  if (isUnknown) notes.warn('etcd', () => 'Requests with an error or without a complete response may or may not have taken effect.')
+  if (isUnknown) notes.limitScope('etcd', () => 'Requests with an error or without a complete response may or may not have taken effect.')
   noteUnknownFields([input, response], notes)
   return { f, input: argument, output: isUnknown ? null : responseOf(f, input, response), isUnknown }
 }
@@ -63,7 +63,7 @@ export function splitReadsAtRevision<Exchange extends TimedExchange>(exchanges: 
   const added = reads.flatMap((read): Exchange[] => {
     const revision = requestedRevision(read.input)
     if (revision < firstRevision) {
-      notes.warn('etcd revision', () => `The keys of reads at revisions before the initial one, ${firstRevision}, were not checked.`)
+      notes.limitScope('etcd revision', () => `The keys of reads at revisions before the initial one, ${firstRevision}, were not checked.`)
       return []
     }
     // The tests measure time from their start, and other clients' files may have earlier requests than this one.

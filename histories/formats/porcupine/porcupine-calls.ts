@@ -260,7 +260,7 @@ class OutputReader {
       if (f === 'delete' && signal === 'missing' && raise('that the key was missing', 'record "found": true or false for deletes'))
         return { ...missing, f: 'get', output: null }
     }
-    this.#notes.warn(`failed ${name}`, () => describeIndeterminate(shown, place))
+    this.#notes.limitScope(`failed ${name}`, () => describeIndeterminate(shown, place))
     return indeterminate
   }
 

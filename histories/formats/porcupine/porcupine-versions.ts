@@ -75,7 +75,7 @@ export function readVersionedCall(exchange: VersionedExchange, notes: ReadNotes)
     if (status.signal === 'negative') return { ...call, output: false }
     if (parseVersionedStatus(String(status.value)) !== null) return { ...call, output: String(status.value) }
   }
-  notes.warn(`failed ${status.name}`, () => describeIndeterminate(shown, place))
+  notes.limitScope(`failed ${status.name}`, () => describeIndeterminate(shown, place))
   return { ...call, output: null, isUnknown: true }
 }
 

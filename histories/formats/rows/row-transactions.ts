@@ -95,7 +95,7 @@ export function groupStatements(
   }
   const logsCommits = statements.some(({ f }) => f === 'commit')
   if (!logsCommits)
-    notes.warn('no commits', () => 'The log has no commit rows, so each transaction was assumed to commit with its last statement.')
+    notes.limitScope('no commits', () => 'The log has no commit rows, so each transaction was assumed to commit with its last statement.')
   const changedNothing = findUnchanged(table, layout, statements, notes)
   return groups.map((group) => joinStatements(group, changedNothing, logsCommits && table.isFilled((group[0] as RowOperation).row, path)))
 }
@@ -143,13 +143,14 @@ function findUnchanged(
   const zeros = counted.filter(({ output }) => output === 0 || output === false)
   const empty = zeros.filter(({ f }) => counting.has(f))
   if (empty.length < zeros.length && layout.paths.affected === undefined)
-    notes.warn(
+    notes.limitScope(
       'zero results',
       () =>
         'Updates that returned 0 were read as writes, because none returned 1. If 0 counts the matched rows, log it in a column of its own and add --map affected=COLUMN.',
     )
   const unchanged = new Set([...empty, ...updates.filter(reportsMissing), ...findUnaffected(table, layout, updates, reads, notes)])
-  if (unchanged.size > 0) notes.warn('unchanged', () => 'Updates and deletes that matched no row were left out of their transactions.')
+  if (unchanged.size > 0)
+    notes.limitScope('unchanged', () => 'Updates and deletes that matched no row were left out of their transactions.')
   return unchanged
 }
 

@@ -1,4 +1,5 @@
 /** Reads the version columns of a table whose puts name the version that they expect. */
+import { createGap } from '../../../core/gaps.ts'
 import { keyOf, type Value } from '../../../core/value.ts'
 import { classifyField, hasHttpStatus, isReadName } from '../../../properties/outcome-fields.ts'
 import { classifyVersionField, isZeroValue, parseVersioned, parseVersionedStatus } from '../../../properties/specs/versioned-values.ts'
@@ -122,7 +123,13 @@ export function joinVersions(table: RowTable, layout: RowLayout, calls: RowCalls
         threatens: 'holds',
         isRoutine: true,
       }))
-    notes.warn('row versions', () => `Versions were not checked. ${advice}.`)
+    // A specification that the user has chosen is the scope, and the verdict on tags is compared with that of the other reading.
+    if (expected === undefined || hasVersions !== undefined || tags !== undefined)
+      notes.limitScope('row versions', () => `Versions were not checked. ${advice}.`)
+    else {
+      const cause = `The puts have versions in ${expected}, which were not checked.`
+      notes.addGap(createGap('unclear-meaning', { subject: expected, cause, remedy: `${advice}. Otherwise add --model key-value.` }))
+    }
     return { layout, calls }
   }
   const condition = expected === undefined || kindOf(expected) === 'tag' ? 'ifMatch' : 'expectedVersion'

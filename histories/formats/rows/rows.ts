@@ -99,7 +99,7 @@ function splitOperations(context: RowContext, calls: RowCalls): RowEvents {
     if (intervals.hasEnd(row)) return { type: type ?? 'ok', fields }
     if (type === 'ok' && fields.length === 0) throw table.refuse(row, `found a ${f} that succeeded but has no end time; add the time`)
     if (type === null)
-      notes.warn(
+      notes.limitScope(
         'row without an end',
         () => `Operations without an end time, as at ${table.placeOf(row)}, may or may not have taken effect.`,
       )
@@ -120,7 +120,10 @@ function splitOperations(context: RowContext, calls: RowCalls): RowEvents {
     completionOf(call)
     const { client } = call
     if (isBlank(client))
-      notes.warn('row without a client', () => `Operations without a client, as at ${table.placeOf(row)}, are ordered only by their times.`)
+      notes.limitScope(
+        'row without a client',
+        () => `Operations without a client, as at ${table.placeOf(row)}, are ordered only by their times.`,
+      )
     if (intervals.compareStarts(row, latestRows.get(client) ?? row) < 0) unsortedClients.add(client)
     latestRows.set(client, row)
   }

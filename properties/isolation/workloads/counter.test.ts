@@ -21,17 +21,18 @@ const draft: fc.Arbitrary<Draft> = fc.record({
 describe('the counter checker', () => {
   it('matches brute force over all subset sums of the adds', () => {
     const seen = new Set<string>()
-    const unread = events([0, 'invoke', 'add', 1], [0, 'ok', 'add', 1])
+    const valid = events([0, 'invoke', 'add', 1], [0, 'ok', 'add', 1], [0, 'invoke', 'read', null], [0, 'ok', 'read', 1])
     fc.assert(
       fc.property(histories(draft, 3, 20), (history) => {
         const expected = counterErrors(history)
         const { verdict, counts, findings } = verifyCounter(history)
         expect([counts.get('read-too-low') ?? 0, counts.get('read-too-high') ?? 0]).toEqual([expected.tooLow, expected.tooHigh])
         expect(findings.filter(({ violates }) => violates.includes('read-committed'))).toHaveLength(expected.nowhere)
-        expect(verdict === 'violated').toBe(expected.tooLow + expected.tooHigh > 0)
+        expect(counts.get('impossible-read') ?? 0).toBe(expected.impossible)
+        expect(verdict === 'violated').toBe(expected.tooLow + expected.tooHigh + expected.impossible > 0)
         seen.add(verdict)
       }),
-      withExamples(effort(1000), [[unread]]),
+      withExamples(effort(1000), [[valid]]),
     )
     expect([...seen].sort()).toEqual(['holds', 'unknown', 'violated'])
   })
@@ -55,7 +56,7 @@ describe('the counter checker', () => {
     const decision = verifyCounter(
       events([0, 'invoke', 'add', 5], [0, 'ok', 'add', 5], [1, 'invoke', 'add', 2], [0, 'invoke', 'read', null], [0, 'ok', 'read', 4]),
     )
-    expect(decision).toEqual({
+    expect(decision).toMatchObject({
       verdict: 'violated',
       findings: [
         {
@@ -93,13 +94,13 @@ describe('the counter checker', () => {
     ['without an add that failed', 'fail', 0, 'holds'],
   ] as const)('checks the sum %s (add of 5 ends in %s, read returns %i): %s', (_, completion, value, verdict) => {
     const history = events([0, 'invoke', 'add', 5], [0, completion, 'add', 5], [1, 'invoke', 'read', null], [1, 'ok', 'read', value])
-    expect(verifyCounter(history).verdict).toBe(verdict)
+    expect(verifyCounter(history, { accept: ['no-updates'] }).verdict).toBe(verdict)
   })
 
-  it('holds vacuously with a note when there are no reads other than null', () => {
+  it('is unknown with a note when there are no reads other than null', () => {
     const history = events([0, 'invoke', 'add', 5], [0, 'ok', 'add', 5], [1, 'invoke', 'read', null], [1, 'ok', 'read', null])
     const { verdict, note } = verifyCounter(history)
-    expect([verdict, note]).toEqual(['holds', 'no read of the counter completed, so its 1 add could not be checked'])
+    expect([verdict, note]).toEqual(['unknown', 'no read of the counter completed, so its 1 add could not be checked'])
   })
 
   it('returns unknown when no operation completed', () => {
@@ -107,9 +108,9 @@ describe('the counter checker', () => {
     expect(verifyCounter(events([0, 'invoke', 'add', 5], [0, 'info', 'add', 5])).verdict).toBe('unknown')
   })
 
-  it('warns about a read that is within bounds, but the sum of no adds', () => {
-    const { verdict, warnings } = verifyCounter(events([0, 'invoke', 'add', 2], [1, 'invoke', 'read', null], [1, 'ok', 'read', 1]))
-    expect([verdict, warnings]).toEqual(['holds', [expect.stringContaining('the value 1 of the read at event 2')]])
+  it('reports a read that is within bounds, but the sum of no adds', () => {
+    const { verdict, findings } = verifyCounter(events([0, 'invoke', 'add', 2], [1, 'invoke', 'read', null], [1, 'ok', 'read', 1]))
+    expect([verdict, findings[0]?.sentence]).toEqual(['violated', expect.stringContaining('returned 1, but no subset of the adds')])
   })
 
   describe('with final reads', () => {
@@ -137,7 +138,7 @@ describe('the counter checker', () => {
       )
     })
 
-    it('names another read in a warning exactly if no subset of the adds explains it', () => {
+    it('reports another read exactly if no subset of the adds explains it', () => {
       const amounts = fc.array(fc.integer({ min: -9, max: 9 }), { maxLength: 6 })
       fc.assert(
         fc.property(amounts, fc.integer({ min: -15, max: 15 }), (open, value) => {
@@ -148,10 +149,8 @@ describe('the counter checker', () => {
               [0, 'ok', 'read', result],
             ]),
           ]).map((event) => (event.index === open.length + 2 ? { ...event, final: true as const } : event))
-          const { verdict, caveats = [] } = verifyCounter(history)
-          const warnings = caveats.filter(({ kind }) => kind === 'tolerated-anomaly').map(({ text }) => text)
-          const named = expect.stringContaining(`the value ${value} of the read at event ${open.length + 1}`)
-          expect([verdict, warnings]).toEqual(['holds', hasSubsetSum(value, open) ? [] : [named]])
+          const names = verifyCounter(history).findings.map(({ name }) => name)
+          expect(names).toEqual(hasSubsetSum(value, open) ? [] : ['impossible-read'])
         }),
         { numRuns: effort(300) },
       )

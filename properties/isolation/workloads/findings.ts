@@ -46,7 +46,7 @@ export class WorkloadFindings {
    * @param unknown the reason why the check was inconclusive, or null if it was conclusive
    */
   decision(operations: number, note: string, unknown: string | null): WorkloadDecision {
-    const shared = { findings: this.#reported, counts: this.counts, operations }
+    const shared = { findings: this.#reported, counts: this.counts, operations, gaps: [], untested: [], warnings: [] }
     if (this.hasFindings) return { verdict: 'violated', ...shared, note }
     return unknown === null ? { verdict: 'holds', ...shared, note } : { verdict: 'unknown', ...shared, note: unknown }
   }

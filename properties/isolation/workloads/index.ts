@@ -1,4 +1,5 @@
 /** The workloads that are checked by an application invariant, as opposed to dependency analysis. */
+import { type AcceptOptions, acceptRule } from '../../../core/check-options.ts'
 import type { OptionRules } from '../../../core/options.ts'
 import type { Value } from '../../../core/value.ts'
 import type { HistoryEvent } from '../../history.ts'
@@ -22,10 +23,10 @@ export interface WorkloadOptions {
   readonly counter: CounterOptions
   /** Additions to a set, which must not be lost. */
   readonly set: SetOptions
-  /** Writes to separate keys, which all reads must see in one order. It has no options. */
-  readonly 'long-fork': Readonly<Record<never, never>>
-  /** Sends to and polls of logs with offsets. It has no options. */
-  readonly kafka: Readonly<Record<never, never>>
+  /** Writes to separate keys, which all reads must see in one order. */
+  readonly 'long-fork': AcceptOptions
+  /** Sends to and polls of logs with offsets. */
+  readonly kafka: AcceptOptions
   /** Messages that must reach every node. */
   readonly broadcast: SetOptions
 }
@@ -37,8 +38,8 @@ export const workloadOptionNames: { readonly [Name in WorkloadName]: OptionRules
   bank: bankOptionNames,
   counter: counterOptionNames,
   set: setOptionNames,
-  'long-fork': {},
-  kafka: {},
+  'long-fork': { accept: acceptRule },
+  kafka: { accept: acceptRule },
   broadcast: setOptionNames,
 }
 

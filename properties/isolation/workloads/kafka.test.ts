@@ -190,8 +190,10 @@ describe('the Kafka checker', () => {
       ['holds', 'the consumer was still making progress', [...sends, assign(':k'), poll(1), poll(1, [0, 1])]],
       ['holds', 'the final polls are of another log', [...sends, poll(2, [0, 1]), assign(':j'), poll(1)]],
       ['holds', 'the final polls have no result', [...sends, poll(2, [0, 1]), assign(':k'), withoutResult]],
-    ])('returns %s if %s', (verdict, _, all) => {
-      expect(verifyKafka(calls(...all))).toMatchObject({ verdict, counts: new Map([['unseen', 1]]) })
+    ])('returns %s, apart from the gap, if %s', (verdict, _, all) => {
+      const decision = verifyKafka(calls(...all), { accept: ['unread-updates'] })
+      expect(decision).toMatchObject({ verdict, counts: new Map([['unseen', 1]]) })
+      expect(decision.gaps).toHaveLength(verdict === 'holds' ? 1 : 0)
     })
   })
 

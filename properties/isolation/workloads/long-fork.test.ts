@@ -71,7 +71,7 @@ describe('the long-fork checker', () => {
   })
 
   it('cites both reads and both writes', () => {
-    expect(verifyLongFork(events(...write(0, 0), ...write(1, 1), ...read(2, 1, null), ...read(3, null, 1)))).toEqual({
+    expect(verifyLongFork(events(...write(0, 0), ...write(1, 1), ...read(2, 1, null), ...read(3, null, 1)))).toMatchObject({
       verdict: 'violated',
       findings: [
         {
@@ -181,7 +181,7 @@ describe('the long-fork checker', () => {
     ],
     ['one read', 'unknown', [...write(0, 0), ...read(1, 1, null)]],
     ['reads of one key', 'unknown', [...read(1, 1), ...read(2, null)]],
-    ['writes alone', 'holds', write(0, 0)],
+    ['writes alone', 'unknown', write(0, 0)],
     ['a write that crashed alone', 'unknown', write(0, 0, 'info')],
     ['nothing', 'unknown', []],
   ] as const)('given %s: %s', (_, verdict, lines) => {

@@ -116,7 +116,7 @@ describe('the set checker', () => {
   ]
 
   it('reports a lost element with its add and the reads that lack it', () => {
-    expect(verifySet(events(...added, ...read([7]), ...read([]), ...read([])))).toEqual({
+    expect(verifySet(events(...added, ...read([7]), ...read([]), ...read([])))).toMatchObject({
       verdict: 'violated',
       findings: [
         {

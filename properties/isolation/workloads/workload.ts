@@ -1,6 +1,6 @@
 /** The result types of the workload checkers. */
 
-import type { Caveat } from '../../review/caveat.ts'
+import type { MergedCaveats } from '../../../core/caveats.ts'
 import type { LevelBase } from '../level.ts'
 
 /** One violation of the invariant of a workload. */
@@ -16,14 +16,13 @@ export interface WorkloadFinding {
 }
 
 /** The verdict on the invariant of a workload, with its violations. */
-export interface WorkloadDecision {
+export interface WorkloadDecision extends MergedCaveats {
   /**
    * The verdict on the invariant. It is `unknown` if no operation completed or the reads are inconclusive: for example, a bank with one
-   * read and no known total, a long-fork key written twice, or a set that was never read. An unread bank, counter or long-fork workload
-   * holds, with `isUnread` set.
+   * read and no known total, a long-fork key written twice, or a set that was never read. It is also `unknown` if a gap is open.
    */
   readonly verdict: 'holds' | 'violated' | 'unknown'
-  /** Whether the invariant holds vacuously because nothing was read. A test should not accept that. */
+  /** Whether nothing was read, which is the gap `no-reads`. */
   readonly isUnread?: true
   /** The violations that were found, with at most ten of each name. */
   readonly findings: readonly WorkloadFinding[]
@@ -33,11 +32,4 @@ export interface WorkloadDecision {
   readonly operations: number
   /** A one-sentence summary of the check, or the reason for an `unknown` verdict. */
   readonly note: string
-  /** Complete sentences about what a pass does not cover, and about operations that are suspect although the workload's rule allows them. */
-  readonly warnings?: readonly string[]
-  /**
-   * The warnings of a pass with their kinds. The member is not enumerable, because the kinds are internal.
-   * @hidden
-   */
-  readonly caveats?: readonly Caveat[]
 }

@@ -40,11 +40,16 @@ export function bankErrors(history: readonly HistoryEvent<Value>[]): Record<stri
 }
 
 /** Counts the reads outside the range of subset sums of the adds. `nowhere` counts those outside the range of all adds in the history. */
-export function counterErrors(history: readonly HistoryEvent<Value>[]): { tooLow: number; tooHigh: number; nowhere: number } {
+export function counterErrors(history: readonly HistoryEvent<Value>[]): {
+  tooLow: number
+  tooHigh: number
+  nowhere: number
+  impossible: number
+} {
   const all = spans(history)
   const adds = all.filter(({ f, completion }) => f !== 'read' && completion !== 'fail')
   const signed = ({ f, input }: (typeof adds)[number]): number => (f === 'decrement' ? -1 : 1) * (input as number)
-  const counts = { tooLow: 0, tooHigh: 0, nowhere: 0 }
+  const counts = { tooLow: 0, tooHigh: 0, nowhere: 0, impossible: 0 }
   for (const read of all.filter(({ f, completion }) => f === 'read' && completion === 'ok')) {
     const certain = adds.filter(({ completion, to }) => completion === 'ok' && to < read.from)
     const perhaps = adds.filter((add) => !certain.includes(add) && add.from < read.to)
@@ -53,6 +58,8 @@ export function counterErrors(history: readonly HistoryEvent<Value>[]): { tooLow
     const value = read.output as number
     if (value < Math.min(...possible)) counts.tooLow++
     if (value > Math.max(...possible)) counts.tooHigh++
+    const isWithinBounds = value >= Math.min(...possible) && value <= Math.max(...possible)
+    if (isWithinBounds && !sums(adds.filter(({ from }) => from < read.to).map(signed)).includes(value)) counts.impossible++
     const ever = sums(adds.map(signed))
     if (value < Math.min(...ever) || value > Math.max(...ever)) counts.nowhere++
   }

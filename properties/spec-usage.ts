@@ -2,14 +2,15 @@
  * Finds out which fields of a history's values a custom specification uses, by running it on the operations in the order of their
  * completions. That order need not be a linearization, so a field that is seen is used, but one that is not seen may be used too.
  */
-import { getOrMake } from '../../core/get-or-make.ts'
-import { isHistoryError } from '../../core/history-error.ts'
-import { isRecord, type Value } from '../../core/value.ts'
-import type { HistoryEvent, Operation, Spec } from '../../properties/index.ts'
-import { deepFreeze } from '../../properties/linearizability/machine.ts'
-import { allowsOutput, validateOutcomes } from '../../properties/outcomes.ts'
-import { objectNameOf } from '../../properties/partition.ts'
-import { resolveInitialState } from '../../properties/signature.ts'
+import { getOrMake } from '../core/get-or-make.ts'
+import { isHistoryError } from '../core/history-error.ts'
+import { isRecord, type Value } from '../core/value.ts'
+import type { HistoryEvent } from './history.ts'
+import { deepFreeze } from './linearizability/machine.ts'
+import { allowsOutput, validateOutcomes } from './outcomes.ts'
+import { objectNameOf } from './partition.ts'
+import { resolveInitialState } from './signature.ts'
+import type { Operation, Spec } from './spec.ts'
 
 /**
  * Returns a function that tells whether the operation `f`, or any, reads a field of its argument or result by name, or returns a result
