@@ -205,7 +205,7 @@ const kinds = {
   'not-reordered': {
     of: 'Races',
     when: 'the calls wait for I/O whose order the search does not control',
-    remedy: 'Wrap its client in controlled().',
+    remedy: 'Wrap the function that performs it in controlled().',
   },
   'one-connection': {
     of: 'Races',
@@ -216,6 +216,11 @@ const kinds = {
     of: 'Races',
     when: 'the calls depend on the clock of a server, which the search cannot advance',
     remedy: "Pass the application's time to the server.",
+  },
+  'deferred-write': {
+    of: 'Races',
+    when: 'the data depends on whether a timer that one call leaves behind fires before the next call, and the test has no `check`',
+    remedy: 'Set latency to more than the delay of the timer, and give check.',
   },
   'overlapping-calls': {
     of: 'Races',

@@ -181,10 +181,10 @@ describe('virtual time', () => {
     expect((await checkRaces(later('atomic'))).exhausted).toBe(true)
   })
 
-  it('is not exhaustive if a call leaves a timer behind that never fires', async () => {
-    const { notes, exhausted } = await checkRaces(twice(({ racy, atomic }) => setTimeout(racy, 2000) && atomic()))
+  it('is not exhaustive if a call leaves a timer behind that does nothing', async () => {
+    const { untested, exhausted } = await checkRaces(twice(({ atomic }) => setTimeout(() => {}, 2000) && atomic()))
     expect(exhausted).toBe(false)
-    expect(notes.join()).toContain('after the calls had returned never fired')
+    expect(untested.join()).toContain('No schedule fired a timeout that a call left pending')
   })
 
   it('schedules a timer that setup started, and leaves neither it nor a patch behind', { tags: 'slow' }, async () => {
@@ -222,27 +222,29 @@ describe('a pass that shows little', () => {
     return warn.mock.calls.flat()
   }
 
-  it('warns if every call is refused, also with check', async () => {
+  it('has a gap if every call is refused, also with check', async () => {
     const refuse = twice(async ({ get }) => ({ ok: false, count: await get() }))
     for (const options of [refuse, { ...refuse, check: () => true }])
-      expect(await listWarnings(options)).toEqual([expect.stringContaining('Every call is refused even without concurrency')])
+      await expect(checkRaces(options)).rejects.toThrow(/the gap nothing-ran.*Every call is refused even without concurrency/s)
     expect(await listWarnings(twice(async ({ atomic }) => ({ ok: (await atomic()) === 1 })))).toEqual([])
   })
 
-  it('warns if neither data nor results can show a race', { tags: 'slow' }, async () => {
+  it('has a gap if the calls only acknowledge', { tags: 'slow' }, async () => {
     const blind = twice(async ({ racy }) => (await racy()) && 'done')
-    expect(await listWarnings(blind)).toEqual([expect.stringContaining('No call changed data that the search can see')])
+    await expect(checkRaces(blind)).rejects.toThrow(/the gap nothing-ran.*No call changed data that the search can see/s)
     await raceOf(checkRaces({ ...blind, observe: ({ store }) => store }))
   })
 
-  it('warns if the calls leave the observed value unchanged, unless they change other data', async () => {
-    const forgetful = twice(async ({ get }) => `saved ${(await get()) + 1}`)
-    expect(await listWarnings({ ...forgetful, observe: ({ store }) => store })).toEqual([expect.stringContaining('what observe returns')])
+  it('says if calls that read leave the observed value unchanged, unless they change other data', async () => {
+    const read = twice(async ({ get }) => `next is ${(await get()) + 1}`)
+    expect((await checkRaces({ ...read, observe: ({ store }) => store })).untested).toEqual([
+      expect.stringContaining('what observe returns'),
+    ])
     const increment = twice(async ({ atomic }) => void (await atomic()))
-    expect(await listWarnings({ ...increment, observe: ({ store }) => store.count >= 0 })).toEqual([])
+    expect((await checkRaces({ ...increment, observe: ({ store }) => store.count >= 0 })).untested).toEqual([])
   })
 
-  it('does not warn if only the observed value shows a change', async () => {
+  it('passes if only the observed value shows a change', async () => {
     const mark = twice(async ({ get, store }) => void Object.assign(store, { marks: [await get()] }))
     const failUnlessMarked = ({ store }: Counter) => Reflect.get(store, 'marks').length
     const waitUnlessMarked = ({ store }: Counter) => 'marks' in store || new Promise(() => {})
@@ -267,11 +269,13 @@ describe('a pass that shows little', () => {
 })
 
 describe('I/O that is not controlled', () => {
-  it('is named in one warning if it reads a file that was opened earlier, and makes the search inexhaustive', async () => {
+  it('is a gap if it reads a file that was opened earlier, and is printed once if that is accepted', async () => {
     const file = await open(import.meta.filename)
     const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
     onTestFinished(() => file.close().finally(() => warn.mockRestore()))
-    const result = await checkRaces(twice(async ({ atomic }) => (await file.read({ position: 0 })) && atomic()))
+    const options = twice(async ({ atomic }) => (await file.read({ position: 0 })) && atomic())
+    await expect(checkRaces(options)).rejects.toThrow('the gap not-reordered')
+    const result = await checkRaces({ ...options, accept: ['not-reordered'] })
     expect(result).toMatchObject({ exhausted: false, uncontrolled: ['file system calls'] })
     expect(warn.mock.calls).toEqual([[expect.stringContaining('was not controlled: file system calls')]])
   })
@@ -294,7 +298,11 @@ describe('I/O that is not controlled', () => {
     await new Promise((resolve) => socket.once('connect', resolve))
     const echo = () => new Promise((resolve) => socket.once('data', resolve).write('x'))
     try {
-      const unmarked = await checkRaces({ ...twice(async ({ atomic }) => (await echo()) && atomic()), schedules: 3 })
+      const unmarked = await checkRaces({
+        ...twice(async ({ atomic }) => (await echo()) && atomic()),
+        schedules: 3,
+        accept: ['not-reordered'],
+      })
       expect(unmarked).toMatchObject({ exhausted: false, uncontrolled: [`a socket to 127.0.0.1:${port}`] })
       const marked = await checkRaces(twice(async ({ atomic }) => (await controlled(echo)()) && atomic()))
       expect(marked).toMatchObject({ exhausted: true, uncontrolled: [] })

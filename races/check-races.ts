@@ -1,6 +1,7 @@
 /** Searches the schedules of concurrent calls for a race. */
 
 import { badOption, thrownText, UserError } from '../core/errors.ts'
+import { getOrMake } from '../core/get-or-make.ts'
 import { withPrintedProgress } from '../core/progress.ts'
 import { plural } from '../core/text/quantities.ts'
 import { elapsedMs } from '../runtime/real-time.ts'
@@ -11,11 +12,12 @@ import type { GivenOperationsOptions } from './operations/options.ts'
 import { searchOperations } from './operations/search.ts'
 import { type AnyRaceOptions, type GivenRaceOptions, type RaceSearchResult, resolveRaceOptions } from './options.ts'
 import { LastingRefusalError } from './oracle/lasting-refusals.ts'
-import { type RaceProblem, SerialOracle } from './oracle/serial-oracle.ts'
+import { respectsPrecedences } from './oracle/real-time-order.ts'
+import { type RaceProblem, SerialFailure, SerialOracle } from './oracle/serial-oracle.ts'
 import { ElapsedTimeError } from './oracle/serial-patterns.ts'
 import { describeRace, RaceError, type RaceFailure, type RaceReport, type RaceTimeline } from './report.ts'
 import { hasAdoptedWork, rawContext } from './scheduler/context.ts'
-import type { Run } from './scheduler/run.ts'
+import type { ManagedRun, Run } from './scheduler/run.ts'
 import { createFakeTimersError } from './scheduler/runtime.ts'
 import type { SchedulingStrategy } from './scheduler/types.ts'
 import { describeRemainder, runSearchParts } from './search/plan.ts'
@@ -28,6 +30,8 @@ import { withExecutor } from './search-queue.ts'
 const maxSchedulesAfterMinor = 20
 /** The number of times in a row that a schedule is repeated because operations from outside have entered it. */
 const maxDisturbances = 4
+/** The most schedules that are repeated to see whether the timeouts that they leave behind do anything. */
+const maxLeftoverProbes = 8
 
 /**
  * Implements `checkRaces`: validates the options and runs the search.
@@ -61,16 +65,22 @@ async function searchCalls(given: GivenRaceOptions, callerFiles: readonly string
   const coverage = new SearchCoverage(options, guard)
   const watched = { ...options, calls: coverage.watchCalls() }
   return withExecutor(watched, callerFiles, guard, async (executor) => {
-    const found = await new RaceSearch(options, executor, coverage).run().catch((error: unknown) => {
+    const first = await runTogether(executor, options)
+    const found = await new RaceSearch(options, executor, coverage).run(first).catch((error: unknown) => {
       if (!(error instanceof ElapsedTimeError)) throw error
       executor.clock.isMoving = executor.clock.hasMoved = false
       coverage.untested.add(
         'Time stood still between steps, because the serial outcomes differ if it moves; give check or observe to let it move.',
       )
-      return new RaceSearch(options, executor, coverage).run()
+      return new RaceSearch(options, executor, coverage).run(first)
     })
     return 'problem' in found ? describeRace(found) : found
   })
+}
+
+/** Runs the calls in lockstep. That is the first run of a search; see first-use.ts. It also opens connections and loads modules. */
+function runTogether(executor: RaceExecutor, { separate }: AnyRaceOptions): Promise<RaceExecution> {
+  return executor.execute({ choose: chooseOldest }, { startsTogether: !separate })
 }
 
 interface FailedExecution {
@@ -83,6 +93,18 @@ interface FoundFailure extends FailedExecution {
   readonly schedules: number
 }
 
+/** How far a search without a race has got. */
+interface Exploration extends Pick<RaceSearchResult, 'schedules' | 'samples' | 'exhausted' | 'serverOrders'> {
+  readonly oracle: SerialOracle
+}
+
+/** Combines a search with the one that has followed it. */
+function addCounts(early: Exploration, late: Exploration | RaceReport): Exploration | RaceReport {
+  const schedules = early.schedules + late.schedules
+  if ('problem' in late) return { ...late, schedules }
+  return { ...late, schedules, samples: (early.samples ?? 0) + (late.samples ?? 0), exhausted: early.exhausted && late.exhausted }
+}
+
 class RaceSearch {
   readonly #options: AnyRaceOptions
   readonly #executor: RaceExecutor
@@ -92,6 +114,8 @@ class RaceSearch {
   #schedules = 0
   #samples = 0
   #serialRuns = 0
+  /** The greatest number of steps in which a schedule has read the date. */
+  #mostTicks = 0
   /** The number of schedules at which the search ends, once it has found a race. */
   #lastSchedule: number = Number.POSITIVE_INFINITY
   #deadlineMs: number = Number.POSITIVE_INFINITY
@@ -101,6 +125,8 @@ class RaceSearch {
   #found: FoundFailure | undefined
   /** The latest run of a concurrent schedule. */
   #last: RaceExecution | undefined
+  /** Schedules that leave timeouts behind, one for each number and longest delay of them. */
+  readonly #withTimeouts: Map<string, RaceExecution> = new Map()
   /** The run that the oracle is judging. */
   #judged: RaceExecution | undefined
 
@@ -115,9 +141,9 @@ class RaceSearch {
   }
 
   /** Runs the search. An error after a failure has shown, such as one of `setup`, becomes a note in the report of that failure. */
-  async run(): Promise<RaceSearchResult | RaceReport> {
+  async run(first: RaceExecution): Promise<RaceSearchResult | RaceReport> {
     try {
-      return await this.#search()
+      return await this.#search(first)
     } catch (error) {
       if (error instanceof ElapsedTimeError || this.#options.signal?.aborted) throw error
       const found = this.#found ?? this.#findUnconfirmed(error)
@@ -141,14 +167,84 @@ class RaceSearch {
     return problem === null ? undefined : { execution, problem, schedules: this.#schedules + 1 }
   }
 
-  async #search(): Promise<RaceSearchResult | RaceReport> {
-    const { replay, separate, schedules: budget, requireExhaustive } = this.#options
-    const { run: first } = await this.#oracle.warmUp()
-    await this.#oracle.runSerialOrders()
-    const replayed = replay === undefined ? undefined : await this.#runReplay(parseReplay(replay) as string)
-    if (replayed !== undefined) return replayed
-    this.#deadlineMs = elapsedMs() + (this.#options.timeMs ?? Number.POSITIVE_INFINITY)
+  async #search(first: RaceExecution): Promise<RaceSearchResult | RaceReport> {
+    const { replay } = this.#options
+    const recheck = (): Promise<void> => this.#oracle.recheckSuccesses(first, () => runTogether(this.#executor, this.#options))
+    try {
+      await this.#oracle.warmUp()
+      await this.#oracle.runSerialOrders()
+    } catch (error) {
+      const problem = error instanceof SerialFailure ? error.traceTo(first) : null
+      if (problem !== null) return this.#reportFirstUse(first, problem)
+      if (error instanceof SerialFailure || (error instanceof UserError && !(error instanceof LastingRefusalError))) await recheck()
+      throw error
+    }
+    await recheck()
+    const { violation, work } = this.#oracle.judgeFirstRun(first)
+    let found = replay === undefined ? undefined : await this.#replayWithLeftovers(parseReplay(replay) as string)
+    if (found === undefined) {
+      if (replay !== undefined) this.#coverage.abandonReplay()
+      this.#deadlineMs = elapsedMs() + (this.#options.timeMs ?? Number.POSITIVE_INFINITY)
+      found = await this.#explore(first.run)
+      const early = found
+      if (!('problem' in early))
+        found = (await this.#withLeftovers(async (late) => addCounts(early, await late.#explore(first.run)))) ?? early
+    }
+    if ('problem' in found) return found
+    if (violation !== null) {
+      const again = await this.#attempt({ choose: chooseOldest }, { startsTogether: first.run.startsTogether })
+      if (again === null) return this.#reportFirstUse(first, violation)
+      // The schedule is an ordinary race, and so no concern of a replay of another.
+      if (found.samples !== undefined) return this.#explain({ ...again, schedules: this.#schedules + 1 })
+    }
+    this.#coverage.addFirstUse(work)
+    return { ...(await this.#coverage.conclude(found, found.oracle)), ...(found.samples !== undefined && { samples: found.samples }) }
+  }
 
+  #reportFirstUse(execution: RaceExecution, problem: RaceProblem): RaceReport {
+    return this.#report({ execution, problem }, 1, [
+      'Only the first run in a process fails so, because setup does not reset what the calls initialize on first use. If that is not part of the test, initialize it before the search.',
+    ])
+  }
+
+  /**
+   * Calls `use` with a second search, in which the timeouts that the calls leave behind fire, if any of them writes. They cannot fire in the
+   * only search, since one that cleans up would erase the traces of a race.
+   */
+  async #withLeftovers<T>(use: (late: RaceSearch) => Promise<T>): Promise<T | undefined> {
+    const late = new RaceSearch(this.#options, this.#executor, this.#coverage)
+    late.#deadlineMs = this.#deadlineMs
+    try {
+      // `check` often assumes that such a timer has not fired, as one that ends a reservation.
+      const isReady = await this.#prepareLeftovers(late.#oracle).catch(() => this.#options.signal?.throwIfAborted())
+      if (!isReady) return undefined
+      this.#coverage.beginLateSearch(await late.#oracle.dependsOnLeftovers(), this.#executor.lingerMs)
+      return await use(late)
+    } finally {
+      this.#executor.lingerMs = 0
+    }
+  }
+
+  /** Returns whether a leftover timeout performs an operation or changes the outcome. If so, it runs the serial orders of `oracle` with them. */
+  async #prepareLeftovers(oracle: SerialOracle): Promise<boolean> {
+    for (const { run, replay } of [...this.#withTimeouts.values()].slice(0, maxLeftoverProbes)) {
+      this.#executor.lingerMs = Math.max(...run.backgroundWork.leftoverDelaysMs) + run.settings.latencyMs
+      const settings = { startsTogether: run.startsTogether, expiryLimitMs: this.#oracle.expiryLimitMs }
+      const probe = await this.#executor.execute(new ReplayStrategy(replay), settings)
+      const countOperations = ({ trace }: Run): number => trace.filter(({ kind, call }) => kind === 'send' && call >= 0).length
+      if (countOperations(probe.run) === countOperations(run) && this.#oracle.peekDifference(probe) === null) continue
+      await oracle.runSerialOrders()
+      return true
+    }
+    return false
+  }
+
+  /**
+   * Runs the schedules.
+   * @param first the first run, which shows what the calls use
+   */
+  async #explore(first: ManagedRun): Promise<Exploration | RaceReport> {
+    const { separate, schedules: budget, requireExhaustive } = this.#options
     const maxSchedules = budget ?? raceDefaults.schedules
     const parts = await runSearchParts({
       attempt: async (strategy, isSample) => {
@@ -168,7 +264,7 @@ class RaceSearch {
     const { ordered, all, diverged } = parts
     const schedules = this.#schedules - this.#samples
     // Calls that start together read the same date, from which they may derive the same name or ID. In lockstep they also read later ones.
-    const continuations = first.callClock.ticks > 1 ? [() => 0, chooseOldest] : [() => 0]
+    const continuations = this.#mostTicks > 1 ? [() => 0, chooseOldest] : [() => 0]
     for (const choose of continuations)
       if (!separate && this.#found === undefined) this.#count(await this.#attempt({ choose }, { startsTogether: true }), true)
     if (this.#found !== undefined) {
@@ -192,19 +288,25 @@ class RaceSearch {
     if (parts.hasUntriedWakeUps)
       this.#coverage.notes.add('A call was started at only some of the microtasks in which one call wakes another.')
     const serverOrders = ordered && { schedules: ordered.schedules, exhausted: ordered.isExhausted || isExhausted }
-    const searched = { schedules, exhausted: isExhausted, ...(serverOrders && { serverOrders }) }
-    return { ...(await this.#coverage.conclude(searched, this.#oracle)), samples: this.#samples }
+    return { schedules, exhausted: isExhausted, ...(serverOrders && { serverOrders }), samples: this.#samples, oracle: this.#oracle }
+  }
+
+  /** Like `#runReplay`, with and without the timeouts that the schedule leaves behind. */
+  async #replayWithLeftovers(replay: string): Promise<Exploration | RaceReport | undefined> {
+    const early = await this.#runReplay(replay)
+    if (early !== undefined && 'problem' in early) return early
+    return (await this.#withLeftovers((late) => late.#runReplay(replay))) ?? early
   }
 
   /** Runs the schedule of a replay string. It returns `undefined` if the string does not fit, and the similar schedule has passed. */
-  async #runReplay(replay: string): Promise<RaceSearchResult | RaceReport | undefined> {
+  async #runReplay(replay: string): Promise<Exploration | RaceReport | undefined> {
     const failure = await this.#attempt(new ReplayStrategy(replay), { startsTogether: replay.startsWith('+') })
     const execution = this.#last as RaceExecution
-    if (failure === null && execution.replay !== replay) return void this.#coverage.abandonReplay()
+    if (failure === null && execution.replay !== replay) return undefined
     this.#count(failure, false)
     if (this.#found !== undefined) return this.#explain(this.#found)
     await this.#oracle.recheckRefusals(execution)
-    return this.#coverage.conclude({ schedules: 1, exhausted: false }, this.#oracle)
+    return { schedules: 1, exhausted: false, oracle: this.#oracle }
   }
 
   #isOver(): boolean {
@@ -264,6 +366,9 @@ class RaceSearch {
     const problem = await this.#oracle.findProblem(execution, ignoresMinor)
     this.#judged = undefined
     this.#last = execution
+    this.#mostTicks = Math.max(this.#mostTicks, execution.run.callClock.ticks)
+    const delays = execution.run.backgroundWork.leftoverDelaysMs
+    if (delays.length > 0) getOrMake(this.#withTimeouts, `${delays.length} ${Math.max(...delays)}`, () => execution)
     return problem === null ? null : { execution: problem.followUp ?? execution, problem }
   }
 
@@ -282,7 +387,7 @@ class RaceSearch {
 
   #report({ execution, problem }: FailedExecution, schedules: number, firstNotes: readonly string[]): RaceReport {
     const { run, outcome, replay } = execution
-    const hasEarlyExpiry = run.log.some(({ text }) => / expires early\b/.test(text))
+    const hasEarlyExpiry = run.log.some(({ event }) => event?.kind === 'earlyExpiry')
     const notes = [
       ...firstNotes,
       ...this.#coverage.listReplayNotes(),
@@ -292,7 +397,8 @@ class RaceSearch {
       ...(outcome.clock.mayShareDates ? ['The calls start together here, and may read the same time from the clock.'] : []),
       ...this.#oracle.listNotes(true),
     ]
-    const serial = this.#oracle.serialOutcomes
+    const reversed = (problem.kind === 'outcome' && problem.reversed) || []
+    const serial = this.#oracle.serialOutcomes.filter(({ order }) => respectsPrecedences(order, reversed))
     return { problem, fault: run.fault?.kind, log: run.log, outcome: this.#oracle.restrict(outcome), serial, replay, schedules, notes }
   }
 }

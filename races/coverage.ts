@@ -4,6 +4,7 @@ import { inspect, types } from 'node:util'
 import {
   acceptGaps,
   CaveatLog,
+  type Caveats,
   describeOpenGaps,
   enforceFailOnWarning,
   formatCaveats,
@@ -21,9 +22,10 @@ import { describeHostLimit, probeHost } from '../runtime/host.ts'
 import type { RequestGuard } from './adapters/http/request-guard.ts'
 import { SharedConnections } from './adapters/shared-connections.ts'
 import type { AnyRaceOptions, RaceSearchResult } from './options.ts'
+import type { FirstUseWork } from './oracle/first-use.ts'
 import { isJsonObject } from './oracle/outcome.ts'
 import { recordCallStart } from './oracle/real-time-order.ts'
-import { isRejection } from './oracle/refusal.ts'
+import { isAcknowledgement, isRejection } from './oracle/refusal.ts'
 import type { SerialOracle } from './oracle/serial-oracle.ts'
 import { maxLeadMs } from './scheduler/clock.ts'
 import { faultKinds, type RaceFaultKind } from './scheduler/faults.ts'
@@ -53,11 +55,14 @@ export class RunCaveats {
   /** Whether only the schedule of the option `replay` runs. */
   protected isReplay: boolean
   readonly #options: CaveatOptions
+  readonly #wrapper: string
   readonly #unseen: Set<string> = new Set()
   readonly #connections: SharedConnections = new SharedConnections()
 
-  constructor(options: CaveatOptions) {
+  /** @param wrapper the function that makes I/O an operation */
+  constructor(options: CaveatOptions, wrapper: 'controlled' | 'schedule' = 'controlled') {
     this.#options = options
+    this.#wrapper = wrapper
     this.isReplay = options.replay !== undefined
   }
 
@@ -87,11 +92,15 @@ export class RunCaveats {
     if (run.callClock.hasDatabase && run.callClock.mockOffsetMs !== undefined)
       this.untested.add("The test has mocked Date, so the application's dates were not in order with those of the database's own clock.")
     for (const assumption of run.assumptions) this.assumptions.add(assumption)
-    for (const gap of run.gaps) this.#gaps.addGap(gap)
+    for (const gap of run.gaps) this.addGap(gap)
     for (const warning of run.warnings) this.warnings.add(warning)
     for (const io of run.uncontrolled) this.uncontrolled.add(io)
     // The user's own functions do not depend on snapshots.
     if (check === undefined && observe === undefined) for (const data of run.unseen) this.#unseen.add(data)
+  }
+
+  addGap(gap: Gap): void {
+    this.#gaps.addGap(gap)
   }
 
   /**
@@ -99,9 +108,10 @@ export class RunCaveats {
    * @param alsoUnseen further writes that were not compared, as noun phrases
    */
   listGaps(alsoUnseen: readonly string[] = []): Gap[] {
-    const gaps = [...this.#gaps.list().gaps]
+    const gaps = [...this.#gaps.list().gaps, ...this.#connections.listGaps()]
+    const cause = `The order of this I/O was not controlled: ${[...this.uncontrolled].join(', ')}.`
     if (this.uncontrolled.size > 0)
-      gaps.push(createGap('not-reordered', { cause: `The order of this I/O was not controlled: ${[...this.uncontrolled].join(', ')}.` }))
+      gaps.push(createGap('not-reordered', { cause, remedy: `Wrap the function that performs it in ${this.#wrapper}().` }))
     const unseen = [...this.#unseen, ...alsoUnseen]
     const remedy = this.#options.observe === undefined ? 'Give check or observe.' : 'Give check.'
     if (unseen.length > 0) gaps.push(createGap('not-compared', { cause: `These writes were not compared: ${unseen.join(', ')}.`, remedy }))
@@ -142,6 +152,8 @@ export class SearchCoverage extends RunCaveats {
   readonly #offeredFaults: Set<RaceFaultKind> = new Set()
   readonly #reached: Set<OperationTarget> = new Set()
   #hasSkippedTimer = false
+  /** Whether background work has sent an operation. */
+  #hasWorker = false
   #hasRequests = false
   #hasSeveralRequests = false
   /** Whether a call has awaited anything, even if that was no scheduling point. */
@@ -174,9 +186,29 @@ export class SearchCoverage extends RunCaveats {
     if (run.trace.some(({ kind, call }) => kind === 'timer' && call >= 0)) this.#reached.add('other')
     this.#hasRequests ||= run.trace.some(({ kind }) => kind === 'send')
     this.#hasSeveralRequests ||= run.trace.filter(({ kind }) => kind === 'send').length > run.calls.length
-    this.#hasSkippedTimer ||= run.backgroundWork.hasSkippedTimer
-    const refused = run.log.find(({ result }) => Number(result) >= 400)
-    this.#refusedRequest ??= refused && `${refused.text} got status ${refused.result}.`
+    this.#hasSkippedTimer ||= run.backgroundWork.leftoverDelaysMs.length > 0
+    this.#hasWorker ||= run.trace.some(({ kind, call }) => kind === 'send' && call < 0)
+    const refused = run.log.find(({ status = 0 }) => status >= 400)
+    this.#refusedRequest ??= refused && `${refused.text} got status ${refused.status}.`
+  }
+
+  /** Records the work that only the first run has done. */
+  addFirstUse(work: readonly FirstUseWork[]): void {
+    const names = [...new Set(work.map(({ name }) => clip(name, 80)))]
+    if (names.length > 0)
+      this.assumptions.add(
+        `Only the first run had ${joinWithAnd(names)}, so that was tested in one schedule; reset it in setup to test them all.`,
+      )
+  }
+
+  /**
+   * Records that the following runs fire the timeouts that the calls leave behind.
+   * @param isAmbiguous whether the data of a serial order depends on when they fire
+   */
+  beginLateSearch(isAmbiguous: boolean, lingerMs: number): void {
+    this.#hasSkippedTimer = false
+    const cause = 'A call leaves a timer behind, and the data depends on whether it fires before the next call, as with a lost update.'
+    if (isAmbiguous) this.addGap(createGap('deferred-write', { cause, remedy: `Set latency: ${lingerMs} and give check.` }))
   }
 
   /**
@@ -192,7 +224,8 @@ export class SearchCoverage extends RunCaveats {
     const { faults = {}, accept = [], check, observe, requireExhaustive } = this.#options
     const uncontrolled = [...this.uncontrolled].map((io) => redact(io))
     const unused = this.isReplay ? [] : faultKinds.filter((kind) => faults[kind] && !this.#offeredFaults.has(kind))
-    const blindSpots = this.listGaps(oracle.unseen)
+    const found = await oracle.listCaveats()
+    const blindSpots = this.listGaps(found.unseen)
     const uninjected = unused.map((kind) => `The fault ${kind} was never injected, because ${missingOpportunities[kind]}.`)
     // A server of this process that answers without any operation is either a mock, or an application that uses an unknown client.
     const hasOnlyHandlers = !this.#reached.has('server') && !this.#reached.has('other') && !this.#hasSeveralRequests
@@ -210,28 +243,41 @@ export class SearchCoverage extends RunCaveats {
         ].join(' '),
       )
     const isShallow = areCallsAtomic || (hasOnlyHandlers && check === undefined && observe === undefined)
-    const found = oracle.listCaveats()
-    const gaps = [...blindSpots, ...found.gaps]
+    const idleness = await this.#inspectSerialOrders(oracle, isShallow)
+    const gaps = [...blindSpots, ...found.gaps, ...(idleness.gaps ?? [])]
     const isUsed = (entry: string): boolean => this.#guard.usedEntries.has(entry) || gaps.some(({ name }) => name === entry)
     const unusedEntries = this.isReplay ? [] : accept.filter((entry) => !isUsed(entry))
     const warnings = [
-      ...(isShallow ? [] : await this.#inspectSerialOrders(oracle)),
       ...this.warnings,
-      ...found.warnings,
       ...(unusedEntries.length === 0 ? [] : [`These entries of accept match nothing; remove them: ${joinWithAnd(unusedEntries)}.`]),
     ]
-    const printed = [...uninjected, ...(isShallow ? [describeShallowSearch(areCallsAtomic)] : []), ...this.assumptions, ...found.untested]
-    const sentences = [...this.notes, ...this.untested, ...gaps.map(describeGap), ...printed, ...warnings, ...oracle.listNotes(false)]
+    const spared = (faults.crash || faults.lostReply) && this.#hasWorker
+    const printed = [
+      ...uninjected,
+      ...(spared ? ['Background workers got no faults; to test the crash of one, run its job in a call.'] : []),
+      ...(isShallow ? [describeShallowSearch(areCallsAtomic)] : []),
+      ...(idleness.untested ?? []),
+      ...this.assumptions,
+      ...found.untested,
+    ]
+    const skipped = this.#hasSkippedTimer ? ['No schedule fired a timeout that a call left pending; raise latency to run it.'] : []
+    const sentences = [
+      ...this.notes,
+      ...this.untested,
+      ...skipped,
+      ...gaps.map(describeGap),
+      ...printed,
+      ...warnings,
+      ...oracle.listNotes(false),
+    ]
     const notes = [...new Set(sentences)].map((note) => redact(note))
-    const isComplete = blindSpots.length === 0 && uninjected.length === 0 && !this.#hasSkippedTimer
+    const isComplete = blindSpots.length === 0 && oracle.isComplete && uninjected.length === 0 && !this.#hasSkippedTimer
     const exhausted = searched.exhausted && isComplete
     if (requireExhaustive && !exhausted)
       throw new Error(['checkRaces: no race was found, but the search was not exhaustive.', ...notes].join(' '))
     const verdict = `No race in ${plural(searched.schedules, 'schedule')}${exhausted ? ', and the search is exhaustive' : ', but one may remain'}.`
-    const skipped = this.#hasSkippedTimer ? ['No schedule fired a timeout that a call left pending.'] : []
-    const untested = [...this.listUntested(), ...oracle.untested, ...printed, ...skipped]
-    // A varying field may be state that `setup` does not reset, so it must show in a test that passes.
-    const shared = concludeSearch(verdict, { gaps, warnings, untested }, [...oracle.untested, ...printed], this.#options)
+    const untested = [...this.listUntested(), ...printed, ...skipped]
+    const shared = concludeSearch(verdict, { gaps, warnings, untested }, printed, this.#options)
     const serverOrders = searched.serverOrders && { ...searched.serverOrders, exhausted: searched.serverOrders.exhausted && isComplete }
     return { schedules: searched.schedules, exhausted, ...(serverOrders && { serverOrders }), uncontrolled, notes, ...shared }
   }
@@ -243,24 +289,32 @@ export class SearchCoverage extends RunCaveats {
     return (isAccepted && (this.#hasAwaited || returnsObject)) || oracle.findsChange()
   }
 
-  /** Returns a warning if every call is refused in every serial order. */
+  /** Returns a sentence if every call is refused in every serial order. */
   #describeRefusals(oracle: SerialOracle): string[] {
     const names = Object.keys(this.#options.calls)
     const outcomes = oracle.serialOutcomes.map(({ pattern }) => pattern.outcome)
     if (!outcomes.every(({ results }) => names.every((name) => isRejection(results[name])))) return []
     const [name = ''] = names
     const example = clip(JSON.stringify(outcomes[0]?.results[name]), 120)
-    return [`Every call is refused even without concurrency, such as ${name} with ${example}; make setup allow one to succeed.`]
+    return [`Every call is refused even without concurrency, such as ${name} with ${example}.`]
   }
 
-  /** Returns a warning if the serial orders suggest that the calls never reach the code under test, or that its work is invisible. */
-  async #inspectSerialOrders(oracle: SerialOracle): Promise<string[]> {
+  /**
+   * Returns the caveats of serial orders which suggest that the calls never reach the code under test, or that its work is invisible.
+   * Refusals that change something test that change, and calls that only read test their results.
+   */
+  async #inspectSerialOrders(oracle: SerialOracle, isShallow: boolean): Promise<Caveats> {
     const { check, observe } = this.#options
-    const refusals = this.#describeRefusals(oracle)
-    if (refusals.length > 0) return refusals
-    if (check !== undefined || (await oracle.findsChange())) return []
+    const [refusal] = this.#describeRefusals(oracle)
+    if (refusal === undefined && check !== undefined) return {}
+    if (await oracle.findsChange()) return refusal === undefined ? {} : { untested: [refusal] }
+    if (refusal !== undefined)
+      return { gaps: [createGap('nothing-ran', { cause: refusal, remedy: 'Make setup allow one to succeed, as by logging in.' })] }
     const [data, remedy] = observe === undefined ? ['data that the search can see', 'check or observe'] : ['what observe returns', 'check']
-    return [`No call changed ${data}, and no result depends on the order of the calls; give ${remedy}.`]
+    const cause = `No call changed ${data}, and no result depends on the order of the calls.`
+    const results = oracle.serialOutcomes.flatMap(({ pattern }) => Object.values(pattern.outcome.results))
+    if (results.every(isAcknowledgement)) return { gaps: [createGap('nothing-ran', { cause, remedy: `Give ${remedy}.` })] }
+    return isShallow ? {} : { untested: [`${cause} If the calls write, give ${remedy}.`] }
   }
 }
 

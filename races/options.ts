@@ -25,13 +25,13 @@ export interface RaceOptions<App, Calls extends RaceCalls<App>> extends SharedCh
   readonly calls: Calls & RaceCalls<App>
   /**
    * Throws, or returns `false`, if the outcome of a schedule is wrong. By default, the results, the stored data and the outgoing effects
-   * must equal those of some serial order. An error that no serial order throws is a race, unless `check` reads that call's result. A
-   * result is the call's value or its error.
+   * must equal those of some serial order. With `check`, the effects are still compared. An error or a 5xx status that no serial order
+   * has is a race, unless `check` reads that call's result. A result is the call's value or its error.
    */
   readonly check?: (app: App, results: RaceResults<Calls>) => unknown
   /** Returns the data to compare with the serial orders, in place of all tables and keys. */
   readonly observe?: (app: App) => unknown
-  /** Matches the outgoing requests that may be repeated or left out, by their method and path, such as `POST /search`. */
+  /** Matches the effects that may be repeated or left out: a request by its method and path, such as `POST /search`, or a function by its name. */
   readonly harmless?: RegExp
   /**
    * The names of the gaps that do not fail the test, and the public hosts to which requests with unsafe methods, such as `POST`, may go. A
@@ -201,7 +201,7 @@ function validateCombination(options: AnyRaceOptions): void {
     fail(
       `${entries.length} calls are more than the ${limit} that are supported ${check ? 'with' : 'without'} check; most races need two or three`,
     )
-  for (const [name, value] of Object.entries({ observe, harmless: options.harmless, 'results.ignore': options.results?.ignore }))
+  for (const [name, value] of Object.entries({ observe, 'results.ignore': options.results?.ignore }))
     if (check !== undefined && value) fail(`${name} is for the comparison with serial orders, which check replaces; remove one`)
   if (options.recover !== undefined && Object.hasOwn(calls, recoveryName))
     fail(`calls.${recoveryName} has the name of an option; rename it`)

@@ -78,9 +78,9 @@ describe('a status of 500 that only a concurrent schedule has', () => {
     expect(message).not.toContain('give check')
   })
 
-  it('is a warning if check does not read the results', async () => {
-    const { warnings } = await checkRaces({ ...options, check: () => true })
-    expect(warnings).toEqual([expect.stringContaining('laptop and phone answered with a 5xx status')])
+  it('is reported unless check reads the results', async () => {
+    const { message } = await raceOf(checkRaces({ ...options, check: () => true }))
+    expect(message).toMatch(/answered with status 500, which no call does in a serial order\n/)
     expect((await checkRaces({ ...options, check: (_, { phone, laptop }) => Boolean(phone && laptop) })).warnings).toEqual([])
   })
 })

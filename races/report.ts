@@ -11,6 +11,7 @@ import { formatFixture } from './oracle/fixtures.ts'
 import { formatDifference } from './oracle/format-outcome.ts'
 import { errorOf, type RaceOutcome } from './oracle/outcome.ts'
 import { isWithinPath, type OutcomeDifference } from './oracle/outcome-pattern.ts'
+import { describePrecedences } from './oracle/real-time-order.ts'
 import { listNewServerErrors, listStatuses } from './oracle/refusal.ts'
 import type { RaceProblem, SerialOutcome } from './oracle/serial-oracle.ts'
 import type { RaceFaultKind } from './scheduler/faults.ts'
@@ -142,7 +143,16 @@ function summarizeRace(report: RaceReport): RaceSummary {
       return `${call} throws ${text.replace(/\s*\n\s*/g, ' ')}, which no call does in a serial order${problem.hasRightData ? '; the data and effects are right' : ''}`
     })
     .with({ kind: 'check' }, ({ message }) => `check failed: ${message}`)
-    .with({ kind: 'outcome' }, ({ hasRightData }) => {
+    .with(
+      { kind: 'status' },
+      ({ call }) => `${call} ${failures.get(call) ?? 'answered with a 5xx status'}, which no call does in a serial order`,
+    )
+    .with(
+      { kind: 'repeated' },
+      ({ name }) => `the calls repeat ${visible(clip(name, 120))} on first use, although later calls do not need it`,
+    )
+    .with({ kind: 'outcome' }, ({ hasRightData, reversed }) => {
+      if (reversed !== undefined) return `only a serial order that contradicts real time has this outcome: ${describePrecedences(reversed)}`
       const [failure] = failures
       if (failure === undefined)
         return hasRightData ? 'the data and effects are right, but no serial order has these results' : 'no serial order has this outcome'
@@ -159,12 +169,12 @@ function summarizeRace(report: RaceReport): RaceSummary {
     ...(cause?.remedy === undefined ? [] : [cause.remedy]),
     ...specific,
     // A check that accepted a server's error would only hide it.
-    ...(problem.kind !== 'outcome' || failures.size > 0 || (problem.hasRightData && specific.length > 0)
+    ...(problem.kind !== 'outcome' || failures.size > 0 || problem.reversed !== undefined || (problem.hasRightData && specific.length > 0)
       ? []
       : outcomes.some((line) => /[:,] effect /.test(line))
-        ? ['If an effect may be repeated, give it an idempotency key, match it with the option harmless, or give check.']
+        ? ['If an effect may be repeated, give it an idempotency key, or match it with the option harmless.']
         : ['If this outcome is acceptable, give check to state what must hold, or observe to compare less.']),
-    ...(problem.kind === 'threw' && victim === undefined && cause?.remedy === undefined
+    ...((problem.kind === 'threw' || problem.kind === 'status') && victim === undefined && cause?.remedy === undefined
       ? [`If this error is acceptable, give a check that reads the result of ${problem.call}.`]
       : []),
   ]

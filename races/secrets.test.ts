@@ -33,9 +33,9 @@ it.each([0, 190, 280])('reports a race without a secret that follows %i characte
   expect((await raceOf(checkRaces({ ...options, replay: error.replay }))).schedules).toBe(1)
 })
 
-it('keeps a secret out of the warnings and the summary of a pass', async () => {
+it('keeps a secret out of the gaps and the summary of a pass', async () => {
   const call = () => send(null).then(() => ({ status: 401, key: secret }))
-  const result = await checkRaces({ setup: () => {}, calls: { a: call, b: call } })
+  const result = await checkRaces({ setup: () => {}, calls: { a: call, b: call }, accept: ['nothing-ran'] })
   expect(result.summary).toContain('<BILLING_API_KEY>')
   expectNoSecret(result)
 })

@@ -3,11 +3,18 @@
  *
  * A connection delivers requests and replies in order, so a call cannot get two operations ahead of another call that waits on the same
  * connection. Two instances of the application can. That makes a difference only if both calls have several operations that conflict with
- * those of other calls, since single operations can be queued in any order.
+ * those of other calls, since single operations can be queued in any order. If whole transactions wait for the only connection of a pool,
+ * they never overlap at all.
  */
+import { promiseHooks } from 'node:v8'
+import { createGap, type Gap } from '../../core/gaps.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
+import { listCallerFiles } from '../../runtime/caller-files.ts'
+import { probeHost } from '../../runtime/host.ts'
+import { findCreator, isInfrastructure } from '../scheduler/call-sites.ts'
+import { rawContext } from '../scheduler/context.ts'
 import { conflicts } from '../scheduler/footprint.ts'
-import type { Run } from '../scheduler/run.ts'
+import type { Run, RunCall } from '../scheduler/run.ts'
 import type { StepChoice } from '../scheduler/types.ts'
 
 /** A step in which a call has used a connection. */
@@ -16,14 +23,53 @@ interface ConnectionUse {
   readonly connection: object
   /** The kind of server, such as `Redis`. */
   readonly server: string
+  /** Whether the step belongs to a transaction, for whose connection another call is waiting. */
+  readonly keepsCallWaiting: boolean
 }
 
 const usesByRun = new WeakMap<Run, ConnectionUse[]>()
+const waitsByRun = new WeakMap<Run, ClientWaits>()
 
 /** Records that the current step of a run uses a connection. Background work does not count. */
-export function recordConnectionUse(run: Run, connection: object, server: string): void {
+export function recordConnectionUse(run: Run, connection: object, server: string, isInTransaction = false): void {
   const step = run.trace.at(-1)
-  if (step !== undefined && step.call >= 0) getOrMake(usesByRun, run, () => []).push({ step, connection, server })
+  if (step === undefined || step.call < 0) return
+  const uses = getOrMake(usesByRun, run, () => [])
+  const isOnly = uses.every((use) => use.server !== server || use.connection === connection)
+  if (!isOnly) waitsByRun.get(run)?.stop()
+  const isWatched = isOnly && isInTransaction && !run.settings.isSerial
+  const keepsCallWaiting = isWatched && getOrMake(waitsByRun, run, () => new ClientWaits(run)).hasWaitingCall(step.call)
+  uses.push({ step, connection, server, keepsCallWaiting })
+}
+
+/** Tells a call that waits within a pool from one that waits for a lock of the application, by the code that has created its promises. */
+class ClientWaits {
+  readonly stop: () => void
+  readonly #run: Run
+  /** The unsettled promises that clients have created for calls which have not used a connection yet. */
+  readonly #pending: Map<Promise<unknown>, RunCall> = new Map()
+
+  constructor(run: Run) {
+    this.#run = run
+    const init = (promise: Promise<unknown>): void => {
+      const call = rawContext()?.call
+      if (call?.run !== run || call.index < 0 || usesByRun.get(run)?.some(({ step }) => step.call === call.index)) return
+      if (isInfrastructure(findCreator(listCallerFiles(init, 6)) ?? '')) this.#pending.set(promise, call)
+    }
+    const settled = (promise: Promise<unknown>): unknown => this.#pending.delete(promise)
+    this.stop = probeHost().hasAsyncHooks ? (promiseHooks.createHook({ init, settled }) as () => void) : () => {}
+    run.on('end', this.stop)
+    run.on('release', this.stop)
+  }
+
+  /** Returns whether a call waits for a client, and has no step that could end the wait. Without hooks, any wait counts. */
+  hasWaitingCall(except: number): boolean {
+    const run = this.#run
+    return (probeHost().hasAsyncHooks ? [...this.#pending.values()] : run.calls).some(
+      (call) =>
+        call.index !== except && call.outcome === undefined && !run.hasPendingSteps((step) => step.call === call && step.kind !== 'timer'),
+    )
+  }
 }
 
 /** The evidence of shared connections in the runs of one search. Each set holds kinds of server. */
@@ -34,9 +80,12 @@ export class SharedConnections {
   readonly #queued: Set<string> = new Set()
   /** The servers to which a run has used several connections. A pool that only reuses an idle connection excludes no order. */
   readonly #pooled: Set<string> = new Set()
+  /** The servers at which a call has waited for the connection of another's transaction. */
+  readonly #exclusive: Set<string> = new Set()
 
   add(run: Run): void {
     const uses = usesByRun.get(run) ?? []
+    for (const { server, keepsCallWaiting } of uses) if (keepsCallWaiting) this.#exclusive.add(server)
     for (const [connection, server] of new Map(uses.map((use) => [use.connection, use.server]))) {
       if (uses.some((use) => use.server === server && use.connection !== connection)) this.#pooled.add(server)
       const steps = uses.flatMap((use) => (use.connection === connection ? [use.step] : []))
@@ -47,10 +96,25 @@ export class SharedConnections {
     }
   }
 
-  /** Returns a sentence for each server at which orders were excluded. */
+  listGaps(): Gap[] {
+    return [...this.#contested]
+      .filter((server) => this.#isPoolOfOne(server))
+      .map((server) =>
+        createGap('one-connection', {
+          cause: `The calls waited for the only connection to ${server}, so their transactions never overlapped.`,
+          remedy: 'Give the pool several connections.',
+        }),
+      )
+  }
+
+  #isPoolOfOne(server: string): boolean {
+    return this.#exclusive.has(server) && !this.#pooled.has(server)
+  }
+
+  /** Returns a sentence for each other server at which orders were excluded. */
   listUntested(): string[] {
     return [...this.#contested]
-      .filter((server) => this.#queued.has(server) || !this.#pooled.has(server))
+      .filter((server) => !this.#isPoolOfOne(server) && (this.#queued.has(server) || !this.#pooled.has(server)))
       .map(
         (server) =>
           `The calls shared one connection to ${server}, which excludes some orders that two instances of the application can take; give each call its own client to try those.`,

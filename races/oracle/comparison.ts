@@ -2,15 +2,19 @@
 import type { RaceExecution } from '../executor.ts'
 import type { RaceFaultKind } from '../scheduler/faults.ts'
 import type { RunCall } from '../scheduler/run.ts'
-import type { RaceOutcome } from './outcome.ts'
+import { elementsOf, type RaceOutcome } from './outcome.ts'
 import type { RaceOutcomePattern } from './outcome-pattern.ts'
-import { isFailure, isRejection } from './refusal.ts'
+import type { CallPrecedence } from './real-time-order.ts'
+import { isFailure, isRejection, listNewServerErrors } from './refusal.ts'
+
+/** The most calls of which a test with `check` runs every serial order. For more calls, it runs as many orders. */
+export const maxCallsInAllOrders = 4
 
 /** The options of a search that affect the comparison. */
 export interface ComparisonRules {
   /** The names of the calls, without `recover`. */
   readonly calls: readonly string[]
-  /** Whether `check` judges the data, so that the serial orders only show which errors are normal. */
+  /** Whether `check` judges the data, so that the serial orders only show which errors and effects are normal. */
   readonly hasCheck: boolean
   /** Whether a call that a fault has broken is retried. */
   readonly retries: boolean
@@ -46,7 +50,12 @@ export type SerialViolation = {
   | { readonly kind: 'stuck'; readonly calls: readonly string[] }
   | { readonly kind: 'threw'; readonly call: string; readonly cause: unknown }
   | { readonly kind: 'check'; readonly message: string; readonly cause: unknown }
-  | { readonly kind: 'outcome' }
+  /** `reversed` is present if the run matches a serial order that reverses these pairs of calls. */
+  | { readonly kind: 'outcome'; readonly reversed?: readonly CallPrecedence[] }
+  /** A call answers with a 5xx status, and `check` has not read its result. */
+  | { readonly kind: 'status'; readonly call: string }
+  /** The first run has repeated an effect or an insertion that later runs do not need. */
+  | { readonly kind: 'repeated'; readonly name: string }
 )
 
 /** The verdict on a run, and the facts that a report notes about it. */
@@ -61,7 +70,8 @@ export interface Comparison {
 
 /**
  * Decides whether a run is acceptable. Without `check`, its data and effects must match a serial outcome, and so must each result that
- * no rule excuses. With `check`, that must pass, and each error that it has not read must be excused or occur in a serial order.
+ * no rule excuses. With `check`, that must pass, each error or 5xx status that it has not read must be excused or occur in a serial order,
+ * and the effects must be right.
  */
 export function compareExecution(execution: ComparedExecution, serial: readonly SerialReference[], rules: ComparisonRules): Comparison {
   const { run, outcome, stuck, checkFailure, inspected } = execution
@@ -99,7 +109,46 @@ export function compareExecution(execution: ComparedExecution, serial: readonly 
   if (thrown !== undefined) return reject({ kind: 'threw', call: thrown.name, cause: thrown.outcome?.value, isMinor })
   if (checkFailure !== null) return reject({ kind: 'check', ...checkFailure })
   if (!rules.hasCheck) return reject({ kind: 'outcome', isMinor })
+  const values = Object.fromEntries(run.calls.map(({ name, outcome: result }) => [name, result?.value]))
+  const failed = listNewServerErrors(
+    values,
+    patterns.map((pattern) => pattern.outcome),
+  ).find(
+    (name) => !inspected.has(name) && !execution.conflicts.includes(name) && !patterns.some((pattern) => mayDiffer(name, pattern.outcome)),
+  )
+  if (failed !== undefined) return reject({ kind: 'status', call: failed, isMinor })
+  const hasEffects = hasState(outcome) || patterns.some((pattern) => hasState(pattern.outcome))
+  const isLikeSerial =
+    hasEffects && rules.calls.length <= maxCallsInAllOrders && patterns.some((pattern) => hasSameResults(execution, pattern, rules))
+  if (isLikeSerial ? !patterns.some((pattern) => matches(pattern, () => true)) : hasEffects && repeatsEffect(outcome, patterns))
+    return reject({ kind: 'outcome' })
   return accept(errors.map(({ name }) => name).filter((name) => !inspected.has(name)))
+}
+
+/** Returns whether the calls end as in a serial outcome. After a fault, only the same calls need to succeed. */
+function hasSameResults(execution: ComparedExecution, pattern: RaceOutcomePattern, { calls, retries }: ComparisonRules): boolean {
+  const { outcome, hasExhaustedRetries } = execution
+  if (findBrokenCall(execution) === undefined) return pattern.compare(outcome).results.length === 0
+  return (
+    retries &&
+    !hasExhaustedRetries &&
+    calls.every((name) => isRejection(outcome.results[name]) === isRejection(pattern.outcome.results[name]))
+  )
+}
+
+/**
+ * Returns whether an effect occurs several times, and more often than in any serial outcome. Nothing else is sure to be wrong if `check`
+ * has accepted results that no known serial order has: a call that gives up may omit an effect, or make up for one with a refund.
+ */
+function repeatsEffect(outcome: RaceOutcome, patterns: readonly RaceOutcomePattern[]): boolean {
+  return Object.keys(outcome.state).some((effect) =>
+    patterns.every((pattern) => {
+      const count = ({ state }: RaceOutcome): number =>
+        Object.keys(state).flatMap((name) => (pattern.pathOf(name) === pattern.pathOf(effect) ? (elementsOf(state[name]) ?? []) : []))
+          .length
+      return count(outcome) > Math.max(1, count(pattern.outcome))
+    }),
+  )
 }
 
 /** Lists the calls that may count as not having run. A call that is retried after a fault must get through in the end. */

@@ -390,7 +390,7 @@ describe('files', () => {
   it('a file whose content varies between serial runs is still compared by its path', async () => {
     const [first, second] = [appendNumber('a.txt'), appendNumber('b.txt')]
     expect((await raceOf(checkRaces(replace(second, first)))).message).toMatch(/file \S*b\.txt = /)
-    expect((await checkRaces(replace(first, first))).warnings).toEqual([expect.stringMatching(/not compared: the parts of file \S*a\.txt/)])
+    expect((await checkRaces(replace(first, first))).untested).toEqual([expect.stringMatching(/not compared: file \S*a\.txt/)])
   })
 })
 

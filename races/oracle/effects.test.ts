@@ -1,4 +1,5 @@
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
+import { checkRaces, controlled } from '../../api/races.ts'
 import type { OutgoingEffect } from '../scheduler/types.ts'
 import { dropPayloads, groupEffects } from './effects.ts'
 import { type RaceOutcome, unorderedKey } from './outcome.ts'
@@ -79,5 +80,45 @@ it('dropPayloads keeps only the number of the named effects, and the existence o
   expect(dropPayloads(outcome, new Set(['effect mail', 'file note', 'effect unsent']))).toEqual({
     ...outcome,
     state: { 'effect mail': { [unorderedKey]: [null, null] }, 'file note': { [unorderedKey]: [] }, observed: 1 },
+  })
+})
+
+describe('beside check', () => {
+  const charge = controlled(async (_cents: number) => {}, 'charge', { effect: true })
+  const refund = controlled(async () => {}, 'refund', { effect: true })
+  const wait = controlled(async () => {}, 'wait')
+  type Order = { paid: number; cents?: number }
+  const search = (pay: (order: Order, cents: number) => unknown, options: object = {}, count = 2) => {
+    const calls = Object.fromEntries(Array.from({ length: count }, (_, i) => [`c${i}`, (order: Order) => pay(order, 100 + i)]))
+    return checkRaces({ setup: (): Order => ({ paid: 0 }), calls, check: () => true, schedules: 60, ...options })
+  }
+  async function payTwice(order: Order) {
+    if (order.paid === 0) await charge(100)
+    order.paid = 1
+  }
+
+  it.each([2, 5])('a repeated effect of %i calls is a race, unless it is harmless', { tags: 'slow' }, async (count) => {
+    await expect(search(payTwice, {}, count)).rejects.toThrow(/effect charge/)
+    await search(payTwice, { harmless: /charge/ }, count)
+    await search(async (order, cents) => void (order.paid++ === 0 && (await charge(cents))), {}, count)
+  })
+
+  it('an effect with the wrong content is a race', async () => {
+    const pay = async (order: Order, cents: number) => {
+      order.cents = cents
+      await wait()
+      await charge(order.cents)
+    }
+    await expect(search(pay)).rejects.toThrow(/effect charge/)
+  })
+
+  it('a call that gives up may omit its effect, or make up for it', async () => {
+    await search(async (order, cents) => {
+      const version = order.paid
+      await charge(cents)
+      if (order.paid !== version) return refund().then(() => 'lost')
+      order.paid++
+      return 'won'
+    })
   })
 })

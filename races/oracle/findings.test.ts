@@ -12,12 +12,6 @@ it('notes an assumed match only while its pattern is in use', () => {
   expect(findings.listNotes([other])).toEqual([])
 })
 
-it('notes that a failure may be due to an expiry or a job that was not tried', () => {
-  const findings = new OracleFindings()
-  findings.hasUntriedVariants = true
-  expect(findings.listNotes([])).toEqual([expect.stringContaining('in more ways than were tried')])
-})
-
 it('names the aborted calls in alphabetical order', () => {
   const findings = new OracleFindings()
   findings.aborted.add('ship').add('pay')

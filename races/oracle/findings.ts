@@ -11,20 +11,14 @@ const maxGeneratedPaths: number = 6
 export class OracleFindings {
   /** The calls that a schedule has refused in other words than the serial orders do. */
   readonly reworded: Set<string> = new Set()
-  /** The calls that have answered with a 5xx status only in concurrent schedules, whose `check` has not read their results. */
-  readonly unreadFailures: Set<string> = new Set()
   /** The calls that some schedule has passed without. */
   readonly aborted: Set<string> = new Set()
   /** The tables in which rows have changed in only some runs of one schedule. */
   readonly disturbed: Set<string> = new Set()
   /** The patterns that an outcome was assumed to match; see `RaceOutcomePattern.matches`. */
   readonly assumed: WeakSet<RaceOutcomePattern> = new WeakSet()
-  /** Whether a run has failed although some ways in which keys can expire or jobs can run were never tried. */
-  hasUntriedVariants = false
   /** The first case in the search in which a call deleted a lock that had already expired and passed to another call. */
   lateUnlock: LateUnlock | undefined
-  /** The warning about the first schedule that matched only orders which contradict real time. */
-  reversal: string | undefined
   /** The gaps of the calls that overlapped even in the serial runs, by their causes. */
   readonly #overlaps: Map<string, Gap> = new Map()
 
@@ -56,9 +50,6 @@ export class OracleFindings {
         ? [`These calls counted as aborted when they were refused as a conflict: ${[...this.aborted].sort().join(', ')}.`]
         : []),
       ...(patterns.some((pattern) => this.assumed.has(pattern)) ? ['Too many rows are alike to compare the references between them.'] : []),
-      ...(this.hasUntriedVariants
-        ? ['Keys can expire and jobs can run between the calls in more ways than were tried; one of those may have this outcome.']
-        : []),
       ...[...this.#overlaps.values()].map(describeGap),
     ]
   }
@@ -66,18 +57,6 @@ export class OracleFindings {
   /** An overlap is harmless if `check` judges the outcomes. */
   listGaps(hasCheck: boolean): Gap[] {
     return [...(hasCheck ? [] : this.#overlaps.values()), ...(this.lateUnlock === undefined ? [] : [createLateUnlockGap(this.lateUnlock)])]
-  }
-
-  /** Lists the findings which mean that a race may have passed. */
-  listWarnings(): string[] {
-    return [
-      ...(this.reversal === undefined ? [] : [this.reversal]),
-      ...(this.unreadFailures.size === 0
-        ? []
-        : [
-            `In some schedules, ${joinWithAnd([...this.unreadFailures].sort())} answered with a 5xx status, which no call does in a serial order; test the results in check.`,
-          ]),
-    ]
   }
 }
 

@@ -71,3 +71,17 @@ it.each([2, 3, 5])('accepts workers that claim the first of %i jobs by their ran
   for (let i = 0; i < 4; i++)
     expect(await checkRaces({ setup, calls: { a: claim('a'), b: claim('b') }, observe })).toMatchObject({ exhausted: true, warnings: [] })
 })
+
+it('tells fixtures apart that setup stores under their IDs', async () => {
+  let [ann, bob, current] = ['', '', '']
+  const setup = () => {
+    ;[ann, bob] = [randomUUID(), randomUUID()]
+    return { users: new Map([ann, bob].map((id) => [id, {}])), orders: [] as string[] }
+  }
+  function logIn(id: string) {
+    current = id
+    return pause()
+  }
+  const calls = { buy: (app: ReturnType<typeof setup>) => logIn(ann).then(() => app.orders.push(current)), browse: () => logIn(bob) }
+  await raceOf(checkRaces({ setup, calls, observe: (app) => app.orders }))
+})

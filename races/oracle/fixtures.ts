@@ -1,11 +1,21 @@
 /**
- * Names the values that `setup` returns. Two fixtures may differ only in generated values, such as their IDs. Only their names then show
- * that a schedule has changed the wrong one, or stored a reference to it.
+ * Names the values that `setup` returns, and the IDs that it stores. Two fixtures may differ only in generated values, such as their IDs.
+ * Only their names then show that a schedule has changed the wrong one, or stored a reference to it.
  */
 import { types } from 'node:util'
+import type { Run } from '../scheduler/run.ts'
+import { readInitialData } from './initial-data.ts'
 
-/** Maps a path in the result of `setup`, such as `users.0.id`, to the text of the value there. */
+/** Maps the name of each fixture to its text. That of a returned one is its path in the result of `setup`, such as `users.0.id`. */
 export type Fixtures = ReadonlyMap<string, string>
+
+/** The fixtures that a comparison tells apart. The order of the stored ones may be random while that of the returned ones is not. */
+export type FixtureScope = 'all' | 'returned' | 'none'
+
+/** Begins the name of a fixture that is known only by the order in which `setup` has stored it. */
+const storedPrefix = '<stored> '
+/** The most stored fixtures of one table or kind. */
+const maxStored = 20
 
 /** These limits bound the walk through a client or a server that `setup` returns beside its fixtures. */
 const maxDepth = 4
@@ -36,8 +46,39 @@ export function listFixtures(app: unknown): Fixtures {
 }
 
 function* listMembers(value: object): Generator<readonly [name: unknown, member: unknown]> {
-  if (types.isMap(value)) yield* [...value].filter(([name]) => typeof name !== 'object')
-  for (const name of Object.keys(value)) yield [name, Object.getOwnPropertyDescriptor(value, name)?.value]
+  const entries = types.isMap(value) ? [...value].filter(([name]) => typeof name !== 'object') : []
+  for (const name of Object.keys(value)) entries.push([name, Object.getOwnPropertyDescriptor(value, name)?.value])
+  // A generated name differs in the next run, but its position does not.
+  for (const [i, [name, member]] of entries.entries())
+    if (/^(?=.*\d).{16,}$/.test(String(name))) yield* [[i, member] as const, [`key${i}`, name] as const]
+    else yield [name, member]
+}
+
+/**
+ * Adds the IDs that `setup` has stored, each named by its position among those of its kind.
+ * @param sent the IDs in the traffic of `setup`
+ */
+export function addStoredFixtures(returned: Fixtures, run: Run, sent: ReadonlySet<string>): Fixtures {
+  const fixtures = new Map(returned)
+  const add = (position: string, id: unknown): unknown => fixtures.set(storedPrefix + position, String(id))
+  // Earlier runs may have left their rows, so these count from the end.
+  for (const [generator, { setupEnd }] of run.idRanges)
+    for (let i = 1; i <= maxStored && i < setupEnd; i++) add(`${i} from the end of ${generator}`, setupEnd - i)
+  for (const [name, rows] of readInitialData(run))
+    for (const [i, row] of (name.startsWith('table ') ? (rows as object[]).slice(-maxStored).reverse() : []).entries())
+      add(`${i + 1} from the end of ${name}`, Object.values(row)[0])
+  const counts = new Map<number, number>()
+  for (const id of sent) {
+    const count = (counts.get(id.length) ?? 0) + 1
+    counts.set(id.length, count)
+    if (count <= maxStored) add(`${count} of those with ${id.length} characters`, id)
+  }
+  return fixtures
+}
+
+export function selectFixtures(fixtures: Fixtures | undefined, scope: FixtureScope): Fixtures | undefined {
+  if (scope === 'returned') return fixtures && new Map([...fixtures].filter(([name]) => !name.startsWith(storedPrefix)))
+  return scope === 'all' ? fixtures : undefined
 }
 
 /** Returns whether a text contains another that is not part of a longer word or number. */
@@ -50,6 +91,7 @@ export function containsWord(text: string, word: string): boolean {
 
 /** Returns the name by which a report refers to a fixture. */
 export function formatFixture(path: string): string {
+  if (path.startsWith(storedPrefix)) return `setup's ID ${path.slice(storedPrefix.length)}`
   const name = path.replace(/#\d+$/, '')
   return name === '' ? 'the result of setup' : `setup's ${name}`
 }

@@ -104,7 +104,7 @@ it('passes calls that may pick the same random seat', async () => {
 
 it('notices a limiter that still admits the first call of each run', async () => {
   let runs = 0
-  const call = (post: Post) => (runs > 2 && post.likes > 0 ? { status: 429 } : like(post, true))
+  const call = (post: Post) => (runs > 3 && post.likes > 0 ? { status: 429 } : like(post, true))
   const search = checkRaces({ setup: () => ({ likes: 0, run: runs++ }), calls: { ann: call, bob: call }, observe: ({ likes }) => likes })
   await expect(search).rejects.toThrow(stopped)
 })
@@ -131,13 +131,13 @@ it('passes a call that is refused only in the serial runs that skip IDs', async 
 })
 
 it('reports an unconfirmed race in which a call is refused as in the serial orders', async () => {
-  let hasRaced = false
+  let [runs, hasRaced] = [0, false]
   const call = async (post: Post) => (post.likes >= 1 ? { status: 403 } : like(post, true))
   const search = checkRaces({
     setup: () => (hasRaced ? Promise.reject(new Error('expected 201, got 429')) : setup()),
     calls: { ann: call, bob: call, cy: () => ({ status: 403 }) },
     observe: ({ likes }) => {
-      hasRaced = likes > 1
+      hasRaced = runs++ > 0 && likes > 1
       return likes
     },
   })
@@ -153,13 +153,13 @@ it('rejects a status that varies between serial runs', async () => {
 it('reports a race whichever later run of setup throws', async () => {
   const notes = new Set<string | undefined>()
   for (let extraRuns = 0; !notes.has(undefined); extraRuns++) {
-    let allowance = Number.POSITIVE_INFINITY
+    let [runs, allowance] = [0, Number.POSITIVE_INFINITY]
     const { message } = await raceOf(
       checkRaces({
         setup: () => (allowance-- > 0 ? setup() : Promise.reject(new Error('expected 201, got 429'))),
         calls: { ann: (post) => like(post, false), bob: (post) => like(post, false) },
         observe: ({ likes }) => {
-          if (likes !== 2) allowance = Math.min(allowance, extraRuns)
+          if (runs++ > 0 && likes !== 2) allowance = Math.min(allowance, extraRuns)
           return likes
         },
       }),

@@ -335,8 +335,8 @@ export class RaceOutcomePattern {
         if (found === null) return false
         return holes.every(({ kind, text, generators }, i) => {
           const actual = found[i + 1] as string
-          const fixture = this.#varying?.areFixturesInterchangeable ? undefined : fixtures[i]
-          if (fixture !== undefined) {
+          const fixture = fixtures[i]
+          if (fixture !== undefined && clock.fixtures?.has(fixture)) {
             const reference = {}
             pairs.push([reference, actual, reference, path], [reference, clock.fixtures?.get(fixture), reference, path])
           }

@@ -25,7 +25,7 @@ export function respectsPrecedences(order: readonly string[], precedences: reado
   return precedences.every(([earlier, later]) => !order.includes(later) || order.indexOf(earlier) < order.indexOf(later))
 }
 
-export function describeReversal(precedences: readonly CallPrecedence[], replay: string): string {
-  const facts = precedences.map(([earlier, later]) => `${later} started after ${earlier} had returned`).join(' and ')
-  return `A schedule matches only serial orders that contradict real time, as with a stale read: ${facts} (replay: '${replay}'). If that is acceptable, give check.`
+/** Returns a clause that states the order of some pairs of calls. */
+export function describePrecedences(precedences: readonly CallPrecedence[]): string {
+  return precedences.map(([earlier, later]) => `${later} started after ${earlier} had returned`).join(' and ')
 }

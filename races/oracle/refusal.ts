@@ -6,7 +6,7 @@ import type { Json } from '../../core/json.ts'
 import { isRefusalValue } from '../../core/refusal.ts'
 import type { AnyRaceOptions } from '../options.ts'
 import { InjectedFault } from '../scheduler/faults.ts'
-import { errorOf, type RaceOutcome } from './outcome.ts'
+import { errorOf, isJsonObject, type RaceOutcome } from './outcome.ts'
 
 /** The shortest prefix of a server's error message that is searched for. A shorter one could occur in any text. */
 const minMessageLength = 8
@@ -16,6 +16,12 @@ const conflictStatuses: readonly unknown[] = [409, 423, 429]
 /** Whether the copy of a result says that the call was turned down: an error, a 4xx response, or an object such as `{ ok: false }`. */
 export function isRejection(result: Json | undefined): boolean {
   return errorOf(result) !== undefined || isRefusalValue(result)
+}
+
+/** Whether the copy of a result says only that the call was received, as `{ status: 200, body: 'ok' }` does. */
+export function isAcknowledgement(result: Json): boolean {
+  if (isJsonObject(result)) return Object.values(result).every(isAcknowledgement)
+  return result === null || /^(|true|20[0-4]|ok|success|done|accepted|received|queued|created)$/i.test(String(result))
 }
 
 /** Whether a result or an error is an HTTP response with at least this status, or holds one. */

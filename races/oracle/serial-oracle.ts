@@ -11,7 +11,8 @@
  * A call that is refused with a busy reply is like an aborted transaction: the orders without it count too. They run only when
  * needed.
  *
- * A *follow-up* is a further run derived from a schedule; see late-retry.ts and late-unlock.ts.
+ * A *follow-up* is a further run derived from a schedule; see late-retry.ts and late-unlock.ts. excuses.ts has the reasons
+ * why a run may differ without a race, and first-use.ts judges the first run.
  */
 
 import type { MergedCaveats } from '../../core/caveats.ts'
@@ -26,16 +27,29 @@ import type { AnyRaceOptions } from '../options.ts'
 import { leasesOf } from '../scheduler/leases.ts'
 import type { RaceLogEntry } from '../scheduler/types.ts'
 import { ReplayStrategy } from '../search/replay-string.ts'
-import { type ComparisonRules, compareExecution, hasState, listOmittable, type SerialViolation, selectPatterns } from './comparison.ts'
+import { findBrokenTie, listChangedNumbers } from './changed-numbers.ts'
+import {
+  type Comparison,
+  type ComparisonRules,
+  compareExecution,
+  hasState,
+  listOmittable,
+  maxCallsInAllOrders,
+  type SerialViolation,
+  selectPatterns,
+} from './comparison.ts'
 import { type Diagnosis, diagnose } from './diagnosis.ts'
+import { isEffectName } from './effects.ts'
+import { findDisturbedTables, findFreeChoice, type Replay } from './excuses.ts'
 import { OracleFindings } from './findings.ts'
-import { describeRefusal } from './lasting-refusals.ts'
+import { type FirstUseWork, findFirstUseViolation, findLastingViolation, listFirstUseWork } from './first-use.ts'
+import type { FixtureScope } from './fixtures.ts'
+import { describeRefusal, LastingRefusalError } from './lasting-refusals.ts'
 import { LateRetryProbe } from './late-retry.ts'
 import { LateUnlockProbe } from './late-unlock.ts'
 import { errorOf, type RaceOutcome } from './outcome.ts'
-import type { RaceOutcomePattern } from './outcome-pattern.ts'
-import { type CallPrecedence, describeReversal, listPrecedences } from './real-time-order.ts'
-import { listNewServerErrors } from './refusal.ts'
+import type { OutcomeDifference, RaceOutcomePattern } from './outcome-pattern.ts'
+import { type CallPrecedence, listPrecedences } from './real-time-order.ts'
 import { maxProbes, SerialPatterns } from './serial-patterns.ts'
 import { extendVariant, SerialRunner, type SerialVariant } from './serial-runs.ts'
 import { containsWholeSeconds } from './text-pattern.ts'
@@ -68,12 +82,27 @@ export type RaceProblem = SerialViolation &
     readonly followUp?: RaceExecution
   }
 
-/** The most serial orders to run if the test has a `check`. They then only show which errors are normal, so a sample is enough. */
+/** Ends a search whose test fails in a serial order. */
+export class SerialFailure extends Error {
+  readonly #execution: RaceExecution
+
+  constructor(order: readonly string[], execution: RaceExecution) {
+    const { stuck, checkFailure } = execution
+    const failure = stuck.length > 0 ? `${stuck.join(' and ')} did not finish` : checkFailure?.message
+    super(`checkRaces: the test fails without concurrency (${order.join(', then ')}): ${failure}`, { cause: checkFailure?.cause })
+    this.#execution = execution
+  }
+
+  /** Returns the violation of the first run that has caused this failure, or `null`. */
+  traceTo(first: RaceExecution): SerialViolation | null {
+    return findLastingViolation(first, this.#execution)
+  }
+}
+
+/** The most serial orders to run if the test has a `check`. They are all the orders of `maxCallsInAllOrders` calls. */
 const maxOrdersWithCheck = 24
 /** The replays in which a schedule must change extra rows to be a race, if no other process has been seen to write. */
 const minReplaysForExtraRows = 3
-/** The replays in which a schedule must use the wrong fixture to be a race. A fair choice of two does that once in 16 million times. */
-const maxReplaysForFixtures = 24
 /**
  * The most variants of a serial order that run in advance, since there can be exponentially many. Further ones run only to explain an
  * outcome, up to `maxDeferredVariants` in a search.
@@ -139,12 +168,9 @@ export class SerialOracle {
       )
   }
 
-  get unseen(): string[] {
-    return this.#serial.unseen
-  }
-
-  get untested(): string[] {
-    return this.#serial.untested
+  /** Whether all of the outcomes is compared. */
+  get isComplete(): boolean {
+    return this.#serial.isComplete
   }
 
   restrict(outcome: RaceOutcome): RaceOutcome {
@@ -156,15 +182,52 @@ export class SerialOracle {
     return this.#findings.listNotes(this.#rules.hasCheck ? [] : this.#listPatterns(), isBrief)
   }
 
-  /** Returns the caveats of a search without a race. */
-  listCaveats(): MergedCaveats {
-    const [gaps, warnings] = [this.#findings.listGaps(this.#rules.hasCheck), this.#findings.listWarnings()]
-    if (this.#expiryLimit === undefined) return { gaps, warnings, untested: [] }
+  /** Returns the caveats of a search without a race, and the writes that it has not compared, as noun phrases. */
+  async listCaveats(): Promise<MergedCaveats & { readonly unseen: readonly string[] }> {
+    const numbers = await this.#listHiddenNumbers()
+    const unseen = [...this.#serial.unseen, ...numbers.map((name) => `${name}, a number that varies between serial runs`)]
+    const caveats = {
+      gaps: this.#findings.listGaps(this.#rules.hasCheck),
+      warnings: [],
+      untested: this.#serial.listUntested(numbers),
+      unseen,
+    }
+    if (this.#expiryLimit === undefined) return caveats
     const { ttlMs, reason } = this.#expiryLimit
     const cause = `Keys that live ${formatCount(ttlMs)} ms or more never expired early, because ${expiryObstacles[reason]}.`
     // A correct `check` often assumes that no key expires, as that of a rate limiter does.
-    if (reason !== 'stuck') return { gaps, warnings, untested: [cause] }
-    return { gaps: [...gaps, createGap('stuck-after-expiry', { cause })], warnings, untested: [] }
+    if (reason === 'stuck') caveats.gaps.push(createGap('stuck-after-expiry', { cause }))
+    else caveats.untested.push(cause)
+    return caveats
+  }
+
+  /** Lists the varying fields in which a race can hide. */
+  async #listHiddenNumbers(): Promise<string[]> {
+    const { offset } = this.#serial.ties
+    if (this.#rules.hasCheck || !this.#listPatterns().some(({ outcome }) => hasState(outcome))) return [...offset]
+    const runSerially = async (): Promise<RaceExecution> =>
+      (await this.#runner.run(this.#rules.calls, [], { observesSetup: true })).execution
+    return listChangedNumbers(
+      this.#serial.varying.all.map(({ name }) => name),
+      runSerially,
+    )
+  }
+
+  /**
+   * Returns whether the data depends on whether the timers that a call leaves behind fire before the next call or after it, although the
+   * results do not. Both are serial orders, so a lost update would pass for one of them.
+   */
+  async dependsOnLeftovers(): Promise<boolean> {
+    for (const { order } of this.#rules.hasCheck ? [] : this.serialOutcomes) {
+      const outcome = this.#serial.restrict((await this.#runner.run(order, [], { awaitsLeftovers: true })).execution.outcome)
+      const differences = this.#listPatterns().map((pattern) => pattern.compare(outcome))
+      const comparable = differences.filter(({ results }) => results.length === 0)
+      // A write that is debounced has fewer effects.
+      const hasOtherData = ({ actualState, expectedState }: OutcomeDifference): boolean =>
+        ![...actualState, ...expectedState].every(isEffectName)
+      if (comparable.length > 0 && comparable.every(hasOtherData)) return true
+    }
+    return false
   }
 
   /** Returns whether the calls change anything: stored data, effects, or what an operation or a call returns in another order. */
@@ -174,6 +237,9 @@ export class SerialOracle {
     if (first === undefined || patterns.some(({ outcome }) => !this.#serial.matches(first, outcome))) return true
     if (Object.keys(first.outcome.state).some((name) => name !== 'observed')) return true
     if (this.#options.observe === undefined && !this.#rules.hasCheck) return false
+    const isStored = ({ request, error, isEmpty }: RaceLogEntry): boolean =>
+      request?.kind !== 'function' && request?.kind !== 'url' && Boolean(request?.writes.length) && error === undefined && !isEmpty
+    if (this.#rules.hasCheck && this.serialOutcomes.some(({ log }) => log.some(isStored))) return true
     // The calls may preserve the observed value, as they do a total.
     if (this.#doOperationsDependOnOrder) return true
     const settings = { isSerial: true, omitted: this.#rules.calls, limitsObserve: true }
@@ -182,9 +248,31 @@ export class SerialOracle {
     return idle === undefined || idle.checkFailure !== null || !this.#serial.matches(first, idle.outcome, true)
   }
 
-  /** Performs the first run of a search, whose outcome is not compared. */
-  warmUp(): Promise<RaceExecution> {
-    return this.#runner.warmUp()
+  /** Runs the calls in their given order without comparing the outcome, since a later call may initialize what the first run has not. */
+  async warmUp(): Promise<void> {
+    await this.#runner.run(this.#rules.calls, [])
+  }
+
+  /** Returns why the first run of a search is a race, or `null`, and the work that only it has done. */
+  judgeFirstRun(execution: RaceExecution): { readonly violation: SerialViolation | null; readonly work: readonly FirstUseWork[] } {
+    const first = { ...execution, outcome: this.#serial.restrict(execution.outcome) }
+    const serial = this.serialOutcomes.map(({ pattern, log }) => ({ outcome: pattern.outcome, log }))
+    const work = listFirstUseWork({ outcome: first.outcome, log: first.run.log }, serial)
+    return { violation: findFirstUseViolation(first, work, this.#serial.list(), this.#rules), work }
+  }
+
+  /**
+   * @param repeat runs the schedule of the first run again
+   * @throws LastingRefusalError if a call has succeeded only in the first run, which has used up something that `setup` does not reset
+   */
+  async recheckSuccesses(first: RaceExecution, repeat: () => Promise<RaceExecution>): Promise<void> {
+    const names = this.#rules.calls.filter((name) => describeRefusal(first, name) === undefined && !this.#runner.hasSucceeded(name))
+    if (names.length === 0) return
+    const again = await repeat()
+    for (const name of names) {
+      const refusal = describeRefusal(again, name)
+      if (refusal !== undefined) throw new LastingRefusalError(name, this.#rules.calls, refusal)
+    }
   }
 
   /** @throws LastingRefusalError if a call that a run has refused no longer succeeds serially either */
@@ -209,7 +297,7 @@ export class SerialOracle {
   /**
    * Runs the serial orders, and adds their outcomes to the accepted ones.
    * @param includesExpiries whether to run the variants in which keys expire, which only a schedule with an expiry may match
-   * @throws Error if the test fails without concurrency, or checks nothing
+   * @throws SerialFailure, or UserError if the test checks nothing
    */
   async runSerialOrders(includesExpiries: boolean = true): Promise<void> {
     const { calls: names, hasCheck } = this.#rules
@@ -223,12 +311,9 @@ export class SerialOracle {
       const { stuck, checkFailure, run } = plain.execution
       const recovery = run.calls[names.length]?.outcome
       if (recovery?.isError) throw recovery.value
-      const failure = stuck.length > 0 ? `${stuck.join(' and ')} did not finish` : checkFailure?.message
-      if (failure !== undefined) {
+      if (stuck.length > 0 || checkFailure !== null) {
         await this.recheckRefusals(plain.execution)
-        throw new Error(`checkRaces: the test fails without concurrency (${order.join(', then ')}): ${failure}`, {
-          cause: checkFailure?.cause,
-        })
+        throw new SerialFailure(order, plain.execution)
       }
       for (const io of [...run.uncontrolled, ...run.unseen]) hidden.add(io)
       haveAllThrown &&= run.calls.slice(0, names.length).every(({ outcome }) => outcome?.isError)
@@ -260,20 +345,18 @@ export class SerialOracle {
       if (problem !== null)
         return { ...problem, ...(await this.#diagnose(execution, problem)), ...(execution !== schedule && { followUp: execution }) }
     }
-    if (this.#rules.hasCheck && schedule.run.fault === undefined) {
-      const serial = this.#listPatterns().map(({ outcome }) => outcome)
-      // The outcome of a run that passes `check` has only the errors.
-      const results = Object.fromEntries(schedule.run.calls.map(({ name, outcome }) => [name, outcome?.value]))
-      for (const name of listNewServerErrors(results, serial))
-        if (!schedule.inspected.has(name) && !schedule.conflicts.includes(name)) this.#findings.unreadFailures.add(name)
-    }
-    if (!ignoresMinor) this.#findings.reversal ??= await this.#findReversal(schedule)
-    return null
+    const ordered = this.#orderInRealTime(schedule)
+    const violation = ordered && (await this.#confirmProblem(ordered, ignoresMinor))
+    if (!violation) return null
+    const precedences = listPrecedences(schedule.run)
+    const pair = precedences.find((one) => this.#compare({ ...schedule, precedences: [one] }) !== null)
+    const remedies = ['If a stale outcome is acceptable, give check to state what must hold.']
+    return { kind: 'outcome', isMinor: violation.isMinor === true, reversed: pair === undefined ? precedences : [pair], remedies }
   }
 
-  /** Returns a warning if an acceptable schedule matches only serial orders that contradict real time. */
-  async #findReversal(schedule: RaceExecution): Promise<string | undefined> {
-    const { run, outcome, replay } = schedule
+  /** Returns an acceptable schedule with its precedences, if it matches only serial orders that contradict them. */
+  #orderInRealTime(schedule: RaceExecution): OrderedExecution | undefined {
+    const { run, outcome } = schedule
     const precedences = listPrecedences(run)
     // A retry takes effect after its call has started, and a lagging replica is stale by definition.
     if (this.#rules.hasCheck || run.fault !== undefined || precedences.length === 0) return undefined
@@ -282,15 +365,12 @@ export class SerialOracle {
     // Work that outlasts its call, such as an entry in an audit log, promises no order unless a result shows it.
     const hasResults = (pattern: RaceOutcomePattern): boolean => this.#rules.ignoresResults || pattern.compare(outcome).results.length === 0
     const isDeferred = run.trace.some(({ isDetached }) => isDetached)
-    if (isDeferred && this.#serial.list(precedences).some(({ patterns }) => patterns.some(hasResults))) return undefined
-    if ((await this.#confirmProblem(execution, false)) === null) return undefined
-    const reversed = precedences.find((pair) => this.#compare({ ...schedule, precedences: [pair] }) !== null)
-    return describeReversal(reversed === undefined ? precedences : [reversed], replay)
+    return isDeferred && this.#serial.list(precedences).some(({ patterns }) => patterns.some(hasResults)) ? undefined : execution
   }
 
   /** Compares a run with the serial runs so far. Unlike `findProblem`, it does not confirm a difference with fresh ones. */
-  findDifference(execution: RaceExecution): Promise<SerialViolation | null> {
-    return this.#compareWithOmissions(execution)
+  async findDifference(execution: RaceExecution): Promise<SerialViolation | null> {
+    return (await this.#compareWithOmissions(execution)) ?? this.#compare(this.#orderInRealTime(execution) ?? execution)
   }
 
   /** Like `findDifference`, but runs nothing. */
@@ -330,8 +410,8 @@ export class SerialOracle {
     return this.#repeatable.get(name) === true
   }
 
-  #diagnose(execution: RaceExecution, violation: SerialViolation): Promise<Diagnosis> {
-    return diagnose(execution, violation, {
+  async #diagnose(execution: RaceExecution, violation: SerialViolation): Promise<Diagnosis> {
+    const diagnosis = await diagnose(execution, violation, {
       options: this.#options,
       rules: this.#rules,
       patterns: this.#listPatterns(),
@@ -339,42 +419,79 @@ export class SerialOracle {
       passesWithConflicts: async (conflicts) =>
         (await this.#compareWithOmissions({ ...execution, conflicts }, { limitsObserve: true })) === null,
     })
+    const { earlyPolls } = execution.run.backgroundWork
+    const isInDoubt =
+      violation.kind !== 'check' && mayBeVariant(execution) && [...this.#deferred.values()].some(({ polls }) => polls <= earlyPolls)
+    const doubt = 'Keys can expire and jobs can run between the calls in more ways than were tried; one of those may have this outcome.'
+    const tie = this.#findBrokenTie(execution)
+    const notes = [...(tie ? [`${tie.join(' and ')} differ here, but are equal in every serial run.`] : []), ...(isInDoubt ? [doubt] : [])]
+    return { ...diagnosis, remedies: [...notes, ...(diagnosis.remedies ?? [])] }
+  }
+
+  /** Returns why a run is a race, or `null`, and records what the comparison has assumed in order to accept it. */
+  async #confirmProblem(execution: OrderedExecution, ignoresMinor: boolean): Promise<SerialViolation | null> {
+    let problem = await this.#compareWithOmissions(execution)
+    const mayBeExcused = problem !== null && problem.kind !== 'stuck' && problem.kind !== 'check'
+    if (mayBeExcused && !(problem?.isMinor && ignoresMinor)) problem = await this.#seekExcuse(execution)
+    if (problem !== null) return problem.isMinor && ignoresMinor ? null : problem
+    const { violation, reworded, assumed } = this.#describeComparison(execution)
+    for (const name of reworded) this.#findings.reworded.add(name)
+    for (const pattern of assumed) this.#findings.assumed.add(pattern)
+    if (violation === null && execution.conflicts.length > 0 && this.#compare({ ...execution, conflicts: [] }) !== null)
+      for (const name of execution.conflicts) this.#findings.aborted.add(name)
+    return null
+  }
+
+  /** Tries each reason why a run may differ from the serial runs so far, the cheapest first. Returns the difference if none applies. */
+  async #seekExcuse(execution: OrderedExecution): Promise<SerialViolation | null> {
+    const replay: Replay = () => this.#replay(execution)
+    const outcome = this.#serial.restrict(execution.outcome)
+    const patterns = this.#listPatterns().filter((pattern) => this.#rules.ignoresResults || pattern.compare(outcome).results.length === 0)
+    const { disturbed } = this.#findings
+    const tables = await findDisturbedTables(
+      { ...execution, outcome },
+      patterns,
+      replay,
+      disturbed.size > 0 ? maxProbes : minReplaysForExtraRows,
+    )
+    for (const name of tables) disturbed.add(name)
+    if (tables.length > 0 || (mayBeVariant(execution) && (await this.#explainByVariant(execution)))) return null
+
+    await this.#refreshSerialRuns(execution)
+    let problem = await this.#compareWithOmissions(execution)
+    for (let hasWidened = true; problem !== null && hasWidened; problem = this.#compare(execution))
+      hasWidened = await this.#widenByReplay(execution)
+    if (problem === null) return null
+
+    const passes = (scope: FixtureScope): boolean => this.#describeComparison(execution, this.#rules, scope).violation === null
+    const scope = await findFreeChoice(execution, this.#serial.findPassingScope(passes), replay)
+    if (scope === undefined) return problem
+    this.#serial.fixtureScope = scope
+    return null
   }
 
   /**
-   * Returns why a run is a race, or `null`. A difference from the serial outcomes counts only against fresh serial runs: an outcome
-   * may depend on the wall clock, and a time in whole seconds looks fixed until a run in a later second shows otherwise.
+   * Runs the serial orders again, since a difference counts only against fresh runs. An outcome may depend on the wall clock, and a time in
+   * whole seconds looks fixed until a run in a later second shows otherwise.
    */
-  async #confirmProblem(execution: OrderedExecution, ignoresMinor: boolean): Promise<SerialViolation | null> {
-    const problem = await this.#compareWithOmissions(execution)
-    if (problem === null && execution.conflicts.length > 0 && this.#compare({ ...execution, conflicts: [] }) !== null)
-      for (const name of execution.conflicts) this.#findings.aborted.add(name)
-    if (problem?.isMinor && ignoresMinor) return null
-    if (problem?.kind !== 'outcome' && problem?.kind !== 'threw') return problem
-    if (problem.kind === 'outcome' && (await this.#explainByOtherWriter(execution))) return null
-    const mayBeVariant =
-      execution.run.hasExpiredKey || execution.run.backgroundWork.hasStartedJob || execution.run.backgroundWork.earlyPolls > 0
-    if (mayBeVariant && (await this.#explainByVariant(execution))) return null
-    const { results, state, clock } = execution.outcome
-    const hasReadSkippedTime = execution.run.nowMs > 0 && execution.run.callClock.ticks > 0
+  async #refreshSerialRuns(execution: RaceExecution): Promise<void> {
+    const { run, outcome } = execution
+    const hasReadSkippedTime = run.nowMs > 0 && run.callClock.ticks > 0
     // The orders without some calls first run after the schedule, so all their runs may lie in one later second.
     const omittable = listOmittable(execution, this.#rules)
     if (
       !this.#spanningSeconds.has(JSON.stringify(omittable)) &&
-      (clock.virtualMs > 0 || omittable.length > 0) &&
-      (hasReadSkippedTime || containsWholeSeconds(JSON.stringify([results, state])))
+      (outcome.clock.virtualMs > 0 || omittable.length > 0) &&
+      (hasReadSkippedTime || containsWholeSeconds(JSON.stringify([outcome.results, outcome.state])))
     ) {
       this.#spanningSeconds.add(JSON.stringify(omittable))
       await waitUntilNext(1000)
     }
-    await this.runSerialOrders(execution.run.hasExpiredKey)
-    let confirmed = await this.#compareWithOmissions(execution)
-    for (let hasWidened = true; confirmed !== null && hasWidened; confirmed = this.#compare(execution))
-      hasWidened = await this.#widenByReplay(execution)
-    if (confirmed !== null && (await this.#explainByChoiceOfFixture(execution))) return null
-    const hasUntriedVariants = [...this.#deferred.values()].some(({ polls }) => polls <= execution.run.backgroundWork.earlyPolls)
-    if (confirmed !== null && mayBeVariant && hasUntriedVariants) this.#findings.hasUntriedVariants = true
-    return confirmed?.isMinor && ignoresMinor ? null : confirmed
+    await this.runSerialOrders(run.hasExpiredKey)
+    if (!this.#rules.hasCheck || this.#rules.calls.length <= maxCallsInAllOrders) return
+    // Only a sample of the orders has run, and the one in which the calls have finished is the likeliest to match.
+    const order = sortBy(this.#rules.calls, (name) => run.log.findLastIndex(({ call }) => call === name))
+    await this.#serial.learn(order, [], (await this.#runner.run(order, [])).execution.outcome)
   }
 
   /**
@@ -382,7 +499,7 @@ export class SerialOracle {
    * serial runs too. If it varies only in the schedule, it shows the race, and if it varies only in the serial runs, that was by chance.
    */
   async #widenByReplay(execution: OrderedExecution): Promise<boolean> {
-    if (this.#rules.hasCheck) return false
+    if (this.#rules.hasCheck && !hasState(execution.outcome)) return false
     let hasPassed = false
     const repeat = async (): Promise<RaceOutcome> => {
       const [again, passes] = await this.#replay(execution)
@@ -411,37 +528,6 @@ export class SerialOracle {
     // A follow-up has the replay string of its schedule, but other steps.
     const [steps, repeatedSteps] = [run, again.run].map(({ trace }) => String(trace.map(({ id }) => id)))
     return [again, steps === repeatedSteps && this.#compare({ ...again, precedences }) === null]
-  }
-
-  /**
-   * Returns whether a run fails only because of rows that its calls do not account for, such as those of a parallel test. That is so if it
-   * has a serial outcome apart from extra rows, and a replay passes in which every statement affects as many rows.
-   */
-  async #explainByOtherWriter(execution: OrderedExecution): Promise<boolean> {
-    const outcome = this.#serial.restrict(execution.outcome)
-    const tables = this.#listPatterns()
-      .filter((pattern) => this.#rules.ignoresResults || pattern.compare(outcome).results.length === 0)
-      .flatMap((pattern) => pattern.listTablesWithExtraRows(outcome))
-    const listCounts = ({ run }: RaceExecution): string => String(run.log.map(({ result = '' }) => /^[\d,]+ rows?\b/.exec(result)))
-    for (let i = 0; tables.length > 0 && i < (this.#findings.disturbed.size > 0 ? maxProbes : minReplaysForExtraRows); i++) {
-      const [again, hasPassed] = await this.#replay(execution)
-      if (!hasPassed || listCounts(again) !== listCounts(execution)) continue
-      for (const name of tables) this.#findings.disturbed.add(name)
-      return true
-    }
-    return false
-  }
-
-  /**
-   * Returns whether a run fails only because it uses other fixtures than the serial runs, although any will do. That is so if a replay
-   * shows the choice to be by chance, or if a statement asks for whichever rows are not locked.
-   */
-  async #explainByChoiceOfFixture(execution: OrderedExecution): Promise<boolean> {
-    if (!this.#serial.passesWithAnyFixtures(() => this.#compare(execution) === null)) return false
-    this.#serial.varying.areFixturesInterchangeable = execution.run.log.some(({ text }) => /\bskip\s+locked\b/i.test(text))
-    for (let i = 0; i < maxReplaysForFixtures && !this.#serial.varying.areFixturesInterchangeable; i++)
-      [, this.#serial.varying.areFixturesInterchangeable] = await this.#replay(execution)
-    return this.#serial.varying.areFixturesInterchangeable
   }
 
   /** Runs deferred variants until one explains a schedule, and returns whether one does. */
@@ -475,13 +561,20 @@ export class SerialOracle {
     return problem
   }
 
-  /** Compares a run with the serial runs so far, and keeps the notes of the comparison. */
-  #compare(execution: OrderedExecution, rules: ComparisonRules = this.#rules): SerialViolation | null {
-    const restricted = { ...execution, outcome: this.#serial.restrict(execution.outcome) }
-    const { violation, reworded, assumed } = compareExecution(restricted, this.#serial.list(execution.precedences), rules)
-    for (const name of reworded) this.#findings.reworded.add(name)
-    for (const pattern of assumed) this.#findings.assumed.add(pattern)
-    return violation
+  /** Returns how a run differs from the serial runs so far, or `null`. */
+  #compare(execution: OrderedExecution, rules?: ComparisonRules): SerialViolation | null {
+    return this.#describeComparison(execution, rules).violation
+  }
+
+  #describeComparison(execution: OrderedExecution, rules: ComparisonRules = this.#rules, scope?: FixtureScope): Comparison {
+    const restricted = { ...execution, outcome: this.#serial.restrict(execution.outcome, scope) }
+    const comparison = compareExecution(restricted, this.#serial.list(execution.precedences), rules)
+    const isBroken = comparison.violation === null && !rules.ignoresResults && this.#findBrokenTie(execution) !== undefined
+    return isBroken ? { ...comparison, violation: { kind: 'outcome', isMinor: true } } : comparison
+  }
+
+  #findBrokenTie({ run, outcome, conflicts }: RaceExecution): readonly string[] | undefined {
+    return run.fault === undefined && conflicts.length === 0 ? findBrokenTie(this.#serial.ties, outcome) : undefined
   }
 
   /** Lists the outcomes of the orders that have all calls, with and without expiries. */
@@ -526,6 +619,11 @@ export class SerialOracle {
   #listOmitted(order: readonly string[]): string[] {
     return this.#rules.calls.filter((name) => !order.includes(name))
   }
+}
+
+/** Returns whether a run may match a serial order in which keys expire, jobs are postponed or the background polls. */
+function mayBeVariant({ run }: RaceExecution): boolean {
+  return run.hasExpiredKey || run.backgroundWork.hasStartedJob || run.backgroundWork.earlyPolls > 0
 }
 
 /**

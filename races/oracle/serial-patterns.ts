@@ -1,11 +1,14 @@
 /** Repeats the runs of each serial order to learn which parts of its outcome are generated or vary, and keeps the resulting patterns. */
+
 import { badOption } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { waitUntilNext } from '../../runtime/real-time.ts'
 import type { RaceExecutor } from '../executor.ts'
-import type { ComparisonRules, SerialReference } from './comparison.ts'
+import { findResultTies, type ResultTies } from './changed-numbers.ts'
+import { type ComparisonRules, hasState, type SerialReference } from './comparison.ts'
 import { dropPayloads, isEffectName } from './effects.ts'
 import type { OracleFindings } from './findings.ts'
+import { type FixtureScope, selectFixtures } from './fixtures.ts'
 import { formatDifference } from './format-outcome.ts'
 import { elementsOf, errorOf, isTableName, type RaceOutcome } from './outcome.ts'
 import { RaceOutcomePattern } from './outcome-pattern.ts'
@@ -41,8 +44,12 @@ export class SerialPatterns {
   /** The serial runs so far, by their order and answers as JSON. */
   readonly #samples: Map<string, SerialSamples> = new Map()
   readonly varying: VaryingFields = new VaryingFields()
+  /** The fixtures that are told apart. The calls may choose among the others by chance, as by their random IDs. */
+  fixtureScope: FixtureScope = 'all'
   /** The effects and files whose structure differs between runs of one serial order, so that only their number can be compared. */
   readonly counted: Set<string>
+  /** Caches `ties` for the fields and the numbers of runs in its key. */
+  #ties: (ResultTies & { readonly key: string }) | undefined
   readonly #executor: RaceExecutor
   readonly #runner: SerialRunner
   readonly #rules: ComparisonRules
@@ -64,24 +71,41 @@ export class SerialPatterns {
     this.#samples.clear()
   }
 
-  /** The data that is not compared although a race can show in it, as noun phrases. */
-  get unseen(): string[] {
-    const names = this.varying.all.flatMap(({ name, isFraction }) => (isFraction ? [] : name))
-    return [
-      ...[...this.counted].map((name) => `the content of ${name}, which varies between serial runs`),
-      ...[...this.#findings.disturbed].map(
-        (name) => `the rows of ${name} that change in only some runs of a schedule (written by a parallel test, or not reset by setup)`,
-      ),
-      ...(names.length === 0 ? [] : [`the parts of ${names.join(', ')} that vary between serial runs (generated, or not reset by setup)`]),
-    ]
+  /** Whether all of the outcomes is compared, apart from random fractions. */
+  get isComplete(): boolean {
+    return this.counted.size + this.#findings.disturbed.size === 0 && this.varying.all.every(({ isFraction }) => isFraction)
   }
 
-  /** The sentence that names the fields with random fractions, if there are any. */
-  get untested(): string[] {
-    const names = this.varying.all.flatMap(({ name, isFraction }) => (isFraction ? name : []))
-    if (names.length === 0) return []
+  /** The ties between the varying results of the orders that have all calls. */
+  get ties(): ResultTies {
+    const fields = this.#ignoresResults ? [] : this.varying.all.map(({ name }) => name)
+    const orders = this.list().flatMap(({ order, outcomes }) => (order.length === this.#rules.calls.length ? [outcomes] : []))
+    const key = String([fields, orders.map(({ length }) => length)])
+    if (this.#ties?.key !== key) this.#ties = { key, ...findResultTies(fields, fields.length === 0 ? [] : orders) }
+    return this.#ties
+  }
+
+  /** The files whose contents are not compared, as noun phrases. */
+  get unseen(): string[] {
+    return [...this.counted].flatMap((name) => (isEffectName(name) ? [] : `the content of ${name}, which varies between serial runs`))
+  }
+
+  /**
+   * Returns sentences about the parts of the outcomes that are not compared.
+   * @param reported the varying fields to leave out
+   */
+  listUntested(reported: readonly string[]): string[] {
+    const names = this.varying.all.flatMap(({ name }) => (reported.includes(name) ? [] : name))
+    const fields = `These fields differ between runs of the same schedule, so their varying parts were not compared: ${names.join(', ')}. If one is not generated, make setup reset it.`
     return [
-      `These fields differ between runs of the same schedule, so their varying parts were not compared: ${names.join(', ')}. If one is not generated, make setup reset it.`,
+      ...(names.length === 0 ? [] : [fields]),
+      ...[...this.counted]
+        .filter(isEffectName)
+        .map((name) => `The content of ${name} varies between serial runs, so only its number was compared.`),
+      ...[...this.#findings.disturbed].map(
+        (name) =>
+          `Some rows of ${name} changed in only some runs of a schedule (written by a parallel test, or not reset by setup), so those runs were repeated.`,
+      ),
     ]
   }
 
@@ -90,13 +114,15 @@ export class SerialPatterns {
   }
 
   /** Returns the part of an outcome that is compared. */
-  restrict(outcome: RaceOutcome): RaceOutcome {
-    return dropPayloads(outcome, this.counted)
+  restrict(outcome: RaceOutcome, scope: FixtureScope = this.fixtureScope): RaceOutcome {
+    const { clock } = outcome
+    const selected = scope === 'all' ? outcome : { ...outcome, clock: { ...clock, fixtures: selectFixtures(clock.fixtures, scope) } }
+    return dropPayloads(selected, this.counted)
   }
 
   /** Returns whether the outcome of one serial run matches the pattern of another, and notes if that was only assumed. */
-  matches(pattern: RaceOutcomePattern, outcome: RaceOutcome, ignoresResults = false): boolean {
-    const verdict = pattern.matches(outcome, () => ignoresResults)
+  matches(pattern: RaceOutcomePattern, outcome: RaceOutcome, ignoresResults = false, scope?: FixtureScope): boolean {
+    const verdict = pattern.matches(this.restrict(outcome, scope), () => ignoresResults)
     if (verdict === 'assumed') this.#findings.assumed.add(pattern)
     return verdict !== false
   }
@@ -108,8 +134,9 @@ export class SerialPatterns {
   async learn(order: readonly string[], answers: readonly boolean[], outcome: RaceOutcome, hasExpiry = false): Promise<void> {
     const create = (): SerialSamples => ({ order, isPlain: answers.length === 0, hasExpiry, outcomes: [], varied: [], patterns: [] })
     const samples = getOrMake(this.#samples, JSON.stringify([order, answers]), create)
-    const { hasCheck, ignoresResults } = this.#rules
-    const isCompared = !hasCheck || Object.values(outcome.results).some((result) => errorOf(result) !== undefined)
+    const { hasCheck } = this.#rules
+    const hasData = !hasCheck || hasState(outcome)
+    const isCompared = hasData || Object.values(outcome.results).some((result) => errorOf(result) !== undefined)
     if (isCompared && !this.#executor.tracksIds) {
       this.#executor.tracksIds = true
       return this.learn(order, answers, (await this.#runner.run(order, answers)).execution.outcome, hasExpiry)
@@ -127,17 +154,19 @@ export class SerialPatterns {
     for (let repetition = 1, previous = outcome; ; repetition++) {
       await waitUntilNext(1)
       const avoidedIds = listIntegers(JSON.stringify([previous.results, previous.state]))
-      const tickMs = !hasCheck && repetition % repetitionsPerRound !== 2 ? slowTickMs : 1
+      const tickMs = hasData && repetition % repetitionsPerRound !== 2 ? slowTickMs : 1
       const repeat = async (): Promise<RaceOutcome> => (await this.#runner.run(order, answers, { avoidedIds, tickMs })).execution.outcome
       const repeated = await repeat()
       samples.varied.push(repeated)
       const pattern = addSample(repeated)
-      const hasTimeMoved = this.#executor.clock.hasMoved
-      if (!hasCheck && hasTimeMoved && pattern.hasVaryingFraction) throw new ElapsedTimeError()
-      const matchesPrevious = (): boolean => this.matches(pattern, previous, ignoresResults)
-      if (hasCheck || matchesPrevious()) return
-      if (this.passesWithAnyFixtures(matchesPrevious)) {
-        this.varying.areFixturesInterchangeable = true
+      // `check` lets time move, whatever an effect computes from it.
+      const hasTimeMoved = !hasCheck && this.#executor.clock.hasMoved
+      if (hasTimeMoved && pattern.hasVaryingFraction) throw new ElapsedTimeError()
+      const matchesPrevious = (scope?: FixtureScope): boolean => this.matches(pattern, previous, this.#ignoresResults, scope)
+      if (!hasData || matchesPrevious()) return
+      const scope = this.findPassingScope(matchesPrevious)
+      if (scope !== undefined) {
+        this.fixtureScope = scope
         return
       }
       for (const name of Object.keys({ ...previous.state, ...repeated.state }).filter(isTableName))
@@ -158,25 +187,26 @@ export class SerialPatterns {
         const { actual, expected } = formatDifference(previous, [pattern])
         const isolate = candidates.some(isTableName) ? 'give parallel tests a schema or database each, ' : ''
         throw badOption(
-          `checkRaces: two runs of one serial order differ (first ${actual.join(', ')}; then ${expected[0]?.join(', ')}); make setup reset all state, ${isolate}or give check or observe`,
+          `checkRaces: two runs of one serial order differ (first ${actual.join(', ')}; then ${expected[0]?.join(', ')}); make setup reset all state, ${isolate}or ${hasCheck ? 'match the effect with harmless' : 'give check or observe'}`,
         )
       }
       previous = repeated
     }
   }
 
-  /** Repeats a comparison that has failed, without regard to which fixtures the runs use. */
-  passesWithAnyFixtures(passes: () => boolean): boolean {
-    if (this.varying.areFixturesInterchangeable) return false
-    this.varying.areFixturesInterchangeable = true
-    const hasPassed = passes()
-    this.varying.areFixturesInterchangeable = false
-    return hasPassed
+  /** Repeats a comparison that has failed with ever fewer fixtures told apart, and returns the first scope with which it passes. */
+  findPassingScope(passes: (scope: FixtureScope) => boolean): FixtureScope | undefined {
+    const scopes: FixtureScope[] = ['all', 'returned', 'none']
+    return scopes.slice(scopes.indexOf(this.fixtureScope) + 1).find((scope) => passes(scope))
+  }
+
+  get #ignoresResults(): boolean {
+    return this.#rules.ignoresResults || this.#rules.hasCheck
   }
 
   /** Lists the fields that have differed between any two runs of a serial order, in parts that are still compared. */
   listVariations(): FieldVariation[] {
-    return this.list().flatMap(({ patterns, outcomes }) => patterns.at(-1)?.listVariations(outcomes, this.#rules.ignoresResults) ?? [])
+    return this.list().flatMap(({ patterns, outcomes }) => patterns.at(-1)?.listVariations(outcomes, this.#ignoresResults) ?? [])
   }
 
   /** Finds the varying fields of a serial run that differs from the previous one of its order, and returns whether less is compared from now on. */
@@ -186,7 +216,7 @@ export class SerialPatterns {
     repeat: () => Promise<RaceOutcome>,
   ): Promise<boolean> {
     const pattern = patterns.at(-1) as RaceOutcomePattern
-    const candidates = pattern.listVariations(outcomes, this.#rules.ignoresResults)
+    const candidates = pattern.listVariations(outcomes, this.#ignoresResults)
     // These are signs that `setup` leaves a different state each time, so the test is rejected.
     const suspects = candidates.filter(({ name, isFraction }) => !isFraction && !isCountable(name))
     if (suspects.some(({ isCounter }) => isCounter)) return false

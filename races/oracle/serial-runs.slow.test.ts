@@ -128,8 +128,8 @@ describe('serial runs that differ', () => {
       }
       return checkRaces({ setup, calls: { a: remind, b: remind } })
     }
-    const warning = 'These writes were not compared: the content of effect mail, which varies between serial runs; give check or observe.'
-    expect(await search(false)).toMatchObject({ exhausted: false, warnings: [warning] })
+    const scope = 'The content of effect mail varies between serial runs, so only its number was compared.'
+    expect(await search(false)).toMatchObject({ exhausted: false, untested: [scope] })
     expect((await raceOf(search(true))).message).toContain('this schedule: effect mail sent 2 times\n')
   })
 
@@ -147,8 +147,12 @@ describe('serial runs that differ', () => {
   })
 
   it('are repeated before a race is reported, in case the outcome has changed for good', async () => {
-    let hasChanged = false
-    const read = () => pause().then(() => (hasChanged ||= !currentRun().settings.isSerial))
+    let [runs, hasChanged] = [0, false]
+    async function read() {
+      await pause()
+      hasChanged ||= runs++ > 0 && !currentRun().settings.isSerial
+      return Number(hasChanged)
+    }
     expect((await checkRaces({ setup, calls: { read } })).exhausted).toBe(true)
   })
 })
@@ -226,10 +230,10 @@ describe('a key that can expire between the calls', () => {
       await key?.update(() => hits + 1)
     }
     const observeHits = ([key]: Keys) => key?.value
-    let hasOverlapped = false
+    let [calls, hasOverlapped] = [0, false]
     const watch = async (keys: Keys) => {
       await add(keys)
-      hasOverlapped ||= !currentRun().settings.isSerial
+      hasOverlapped ||= ++calls > 2 && !currentRun().settings.isSerial
       if (hasOverlapped) expired.push((currentRun() as ManagedRun).hasExpiredKey)
     }
     await raceOf(

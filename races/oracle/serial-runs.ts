@@ -50,7 +50,7 @@ export class SerialRunner {
   /**
    * @param findings receives the calls that had to overlap
    * @param counted the effects and files whose contents the outcomes leave out. The caller may add to it later.
-   * @param onRun is called before each run, except the first
+   * @param onRun is called before each run
    */
   constructor(executor: RaceExecutor, calls: readonly string[], findings: OracleFindings, counted: ReadonlySet<string>, onRun: () => void) {
     this.#executor = executor
@@ -60,12 +60,9 @@ export class SerialRunner {
     this.#onRun = onRun
   }
 
-  /** Runs the calls in their given order. This first run opens connections and loads modules, which later runs do not. */
-  async warmUp(): Promise<RaceExecution> {
-    const positions = this.#calls.map((_, i) => i)
-    const execution = await this.#executor.execute({ choose: (steps) => chooseSerially(steps, positions) }, { isSerial: true })
-    await this.#record(this.#calls, { execution, ttls: [] }, {})
-    return execution
+  /** Returns whether a call has always succeeded in some order. */
+  hasSucceeded(call: string): boolean {
+    return this.#successes.findOrder(call) !== undefined
   }
 
   /** @throws LastingRefusalError if a call no longer succeeds in an order in which it always has */
@@ -82,11 +79,8 @@ export class SerialRunner {
    */
   async run(order: readonly string[], answers: readonly boolean[], settings: ExecutionSettings = {}): Promise<SerialRun> {
     const run = await this.#runOnce(order, answers, settings)
-    const isPlain = order.length === this.#calls.length && answers.length === 0 && settings.repeated === undefined
-    return isPlain ? this.#record(order, run, settings) : run
-  }
-
-  #record(order: readonly string[], run: SerialRun, settings: ExecutionSettings): Promise<SerialRun> {
+    const isPlain = order.length === this.#calls.length && answers.length === 0 && !settings.repeated && !settings.awaitsLeftovers
+    if (!isPlain) return run
     const repeat = (): Promise<SerialRun> => this.#runOnce(order, [], settings)
     return this.#successes.add(order, run, repeat, (other) => this.#runOnce(other, [], {}))
   }

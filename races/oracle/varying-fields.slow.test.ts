@@ -10,7 +10,7 @@ silenceWarnings()
 const pause = controlled(async () => {}, 'pause')
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
 const isSerial = () => currentCall()?.run.settings.isSerial === true
-const varyingWarning = expect.stringContaining('that vary between serial runs')
+const varyingScope = expect.stringContaining('their varying parts were not compared')
 
 let seed = 1
 /** Returns the next of a fixed sequence of numbers below 10,007, which repeats none of them in a test. */
@@ -48,7 +48,7 @@ it.each<[string, (count: number) => unknown, string]>([
   ],
   ['a text of varying length', (count) => ({ count, text: `${createCode()} `.repeat(1 + (draw() % 5)) }), 'a.text'],
 ])('tells a lost update from its fix beside %s, and names the field', async (_, present, name) => {
-  expect(await incrementTwice(false, present)).toMatchObject({ exhausted: false, warnings: [expect.stringContaining(name)] })
+  expect(await incrementTwice(false, present)).toMatchObject({ exhausted: false, untested: [expect.stringContaining(name)] })
   await raceOf(incrementTwice(true, present))
 })
 
@@ -57,7 +57,7 @@ it('compares the rest of a text whose time in seconds differs because a call has
     if (!isSerial()) await sleep(600_000)
     return `Number ${count} at ${new Date().toISOString().slice(11, 19)}`
   }
-  expect((await incrementTwice(false, present)).warnings).toEqual([expect.stringContaining('the parts of a, b that vary')])
+  expect((await incrementTwice(false, present)).untested).toEqual([expect.stringContaining('not compared: a, b.')])
   await raceOf(incrementTwice(true, present))
 })
 
@@ -75,20 +75,20 @@ it.each<[string, () => unknown]>([
     }
     return checkRaces({ setup: () => ({}), calls: { a: findOrCreate, b: findOrCreate } })
   }
-  expect((await search(false)).warnings).toContainEqual(varyingWarning)
+  expect((await search(false)).untested).toContainEqual(varyingScope)
   expect((await raceOf(search(true))).message).toContain('generated values differs at a.token, b.token.')
 })
 
 it('accepts codes that coincide in only one run of a schedule', async () => {
   let collisions = 2
   const present = (count: number) => ({ count, code: !isSerial() && collisions-- > 0 ? 'SAME' : createCode() })
-  expect((await incrementTwice(false, present)).warnings).toEqual([varyingWarning])
+  expect((await incrementTwice(false, present)).untested).toEqual([varyingScope])
 })
 
 it('accepts a rare value that a schedule shows before any serial run does', async () => {
   let callsSince = -1
   const present = (count: number) => ({ count, isSampled: (callsSince >= 0 || !isSerial()) && ++callsSince % 20 === 0 })
-  expect((await incrementTwice(false, present)).warnings).toEqual([varyingWarning])
+  expect((await incrementTwice(false, present)).untested).toEqual([varyingScope])
 })
 
 it('reports a field that varies only in a concurrent schedule', async () => {
@@ -123,7 +123,7 @@ function updateTwice<T>(setup: () => { value: T }, change: (value: T) => T) {
     store.value = value
     return value
   }
-  return checkRaces({ setup, calls: { a: update, b: update }, observe: (store) => store, failOnWarning: true })
+  return checkRaces({ setup, calls: { a: update, b: update }, observe: (store) => store })
 }
 
 it('rejects a test that has only varying numbers to compare', async () => {
@@ -161,14 +161,19 @@ it.each([
         (value) => value || 1 + (draw() % 4),
       ),
   ],
-  [
-    'a count that is joined to a random number',
-    () =>
-      updateTwice(
-        () => ({ value: '0:0' }),
-        (value) => `${Number.parseInt(value, 10) + 1}:${draw()}`,
-      ),
-  ],
-])('reports or warns of a lost update of %s', async (_, search) => {
-  await expect(search()).rejects.toThrow(/^Race: |that vary between serial runs/)
+])('does not pass a lost update of %s', async (_, search) => {
+  await expect(search()).rejects.toThrow(/^Race: |the gap not-compared/)
+})
+
+it('passes calls that share a random variant, and calls that leave a random number alone', async () => {
+  const assign = async (store: { variant: number }) => pause().then(() => (store.variant ||= 1 + (draw() % 4)))
+  await checkRaces({ setup: () => ({ variant: 0 }), calls: { a: assign, b: assign }, observe: () => 'stable' })
+  const visit = async (user: { visits: number }) => pause().then(() => ++user.visits)
+  await checkRaces({ setup: () => ({ age: draw(), visits: 0 }), calls: { a: visit, b: visit }, observe: (user) => user })
+})
+
+it('has a gap if only the results show a random balance', async () => {
+  const deposit = async (wallet: { cents: number }) => pause().then(() => ({ ok: true, cents: ++wallet.cents }))
+  const search = checkRaces({ setup: () => ({ cents: draw() }), calls: { a: deposit, b: deposit } })
+  await expect(search).rejects.toThrow(/the gap not-compared.*a\.cents, a number that varies/s)
 })

@@ -5,8 +5,8 @@
  * still compared. If those words are new in every run, they must also be equal and distinct in the same places as in the serial run, as IDs
  * must. Each of these two conditions is dropped once further runs of one schedule contradict it.
  *
- * Runs cannot tell a generated value from data that is computed from one, such as a random balance plus 1. A race can therefore hide in any
- * varying field, and a pass warns of it.
+ * Runs cannot tell a generated value from data that is computed from one, such as a random balance plus 1. changed-numbers.ts finds the
+ * fields in which that can hide a race.
  */
 import type { TextHole } from './text-pattern.ts'
 
@@ -30,7 +30,7 @@ export interface FieldVariation {
   readonly isCounter: boolean
   /** Whether the field holds only numbers, of which none occurs in every run. */
   readonly isNumber: boolean
-  /** Whether only long fractions vary, such as those of `Math.random()`. They count as generated, and cause no warning. */
+  /** Whether only long fractions vary, such as those of `Math.random()`. They count as generated. */
   readonly isFraction: boolean
   /** Whether the field is an HTTP status, which is always compared. */
   readonly isStatus: boolean
@@ -94,8 +94,6 @@ export class FieldSamples {
 
 /** The varying fields of one search. */
 export class VaryingFields {
-  /** Whether the calls choose among the fixtures by chance, as by their random IDs, so that it does not matter which ones they use. */
-  areFixturesInterchangeable = false
   readonly #fields: Map<string, FieldVariation> = new Map()
 
   get all(): FieldVariation[] {

@@ -132,7 +132,7 @@ it('keeps a search exhaustive beside an unrelated interval', async () => {
 it('does not fire the distant timeout of a call while the background polls', async () => {
   const ann = (store: Store) => signUp('ann')(store).then(() => void setTimeout(() => store.count++, 3000))
   const result = await checkRaces({ setup: pollEvery(2000, () => {}), calls: { ann }, check: ({ count }) => count === 0 })
-  expect(result.untested).toEqual(['No schedule fired a timeout that a call left pending.'])
+  expect(result.untested).toEqual(['No schedule fired a timeout that a call left pending; raise latency to run it.'])
 })
 
 it('repeats a schedule into which code from before setup has sent an operation', async () => {

@@ -86,12 +86,18 @@ it('names the results of a long loop as uncontrolled', async () => {
   const loop = async () => {
     for (let i = 0; i <= 100; i++) await hash()
   }
-  const { uncontrolled } = await checkRaces({ setup: () => {}, calls: { loop, other: () => {} }, check: () => true, schedules: 1 })
+  const { uncontrolled } = await checkRaces({
+    setup: () => {},
+    calls: { loop, other: () => {} },
+    check: () => true,
+    schedules: 1,
+    accept: ['not-reordered'],
+  })
   expect(uncontrolled).toEqual([expect.stringContaining('first 100')])
 })
 
 describe('an addon with callbacks', () => {
-  const uncontrolled = { exhausted: false, uncontrolled: ['an asynchronous resource of type Worker'] }
+  const uncontrolled = /the gap not-reordered.*an asynchronous resource of type Worker/s
 
   /** Imitates an addon whose function calls back a number of times, from a resource that is not an `AsyncResource`. */
   function loadAddon(callbacks: number) {
@@ -115,17 +121,17 @@ describe('an addon with callbacks', () => {
 
   it('is uncontrolled if its function was saved before the search', async () => {
     const { work } = loadAddon(1)
-    expect(await searchSignUps(() => work(() => {}))).toMatchObject(uncontrolled)
+    await expect(searchSignUps(() => work(() => {}))).rejects.toThrow(uncontrolled)
   })
 
   it('is uncontrolled if it calls back repeatedly', async () => {
     const addon = loadAddon(2)
-    expect(await searchSignUps(() => addon.work(() => {}))).toMatchObject(uncontrolled)
+    await expect(searchSignUps(() => addon.work(() => {}))).rejects.toThrow(uncontrolled)
   })
 
   it('is uncontrolled if it never calls back', async () => {
     const addon = loadAddon(0)
-    expect(await searchSignUps(() => addon.work(() => {}))).toMatchObject(uncontrolled)
+    await expect(searchSignUps(() => addon.work(() => {}))).rejects.toThrow(uncontrolled)
   })
 })
 

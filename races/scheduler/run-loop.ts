@@ -171,6 +171,8 @@ export class RunLoop {
       return maySleep && hasOwnTimer ? [...jobs, ...timers] : jobs
     }
     const steps = work.length > 0 ? ready.filter(({ startsJob }) => !startsJob) : ready
-    return maySleep || steps.length === 0 ? [...steps, ...timers] : steps
+    const isLeftover = ({ isOptional, dueMs }: PendingStep): boolean => dueMs !== undefined && !isOptional?.()
+    const mayLinger = run.settings.awaitsLeftovers === true && run.hasPendingSteps(isLeftover)
+    return maySleep || mayLinger || steps.length === 0 ? [...steps, ...timers] : steps
   }
 }

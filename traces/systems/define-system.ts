@@ -1,10 +1,12 @@
 /** The entry point for testing a user's store, replica set or lock through its client operations. */
+
 import { AssertionError } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import type { Model } from '../../checker/index.ts'
 import { acceptGaps, type Caveats, describeOpenGaps, enforceFailOnWarning, printCaveats, summarize } from '../../core/caveats.ts'
 import { type AcceptOptions, acceptRule, type SharedCheckOptions, sharedOptionRules } from '../../core/check-options.ts'
 import { badOption, isUserError, thrownText, UserError } from '../../core/errors.ts'
+import { createGap, type Gap, getGapKind } from '../../core/gaps.ts'
 import { launcher } from '../../core/launcher.ts'
 import { suggest } from '../../core/names.ts'
 import { validateOptions } from '../../core/options.ts'
@@ -106,9 +108,9 @@ export function defineSystem<Instance, Handle>(spec: SystemSpec<Instance, Handle
     model: spec.model,
     check: (options = {}) => checkSystem(untyped, callerFiles, options),
     assert: async (options = {}) => {
-      const { verdict, text, gaps, warnings } = await checkSystem(untyped, callerFiles, withPrintedProgress(subject, options))
+      const { verdict, text, gaps, warnings, untested } = await checkSystem(untyped, callerFiles, withPrintedProgress(subject, options))
       if (verdict !== 'holds') throw new AssertionError({ message: text })
-      printCaveats(subject, { gaps, warnings })
+      printCaveats(subject, { gaps, warnings, untested: untested.length === 0 ? [] : [untested.join(' ')] })
     },
   }
 }
@@ -177,21 +179,21 @@ function listCaveats(
   verdict: SystemResult['verdict'],
 ): Caveats {
   const omitted = anomalies.filter((anomaly) => anomaly.verdict === 'skipped' || isGap(anomaly))
-  const hasFallenBack = verdict === 'holds' && runner.fallbackReason !== undefined
   return {
-    gaps: verdict === 'holds' ? runner.kind.listGaps?.() : [],
+    gaps: verdict === 'holds' ? [...(runner.kind.listGaps?.() ?? []), ...listBlindSpots(runner)] : [],
     untested: [
       ...(verdict === 'holds' ? [...listUninterrupted(runner.profile), ...listSharedState(runner.profile), ...listUntriedStarts()] : []),
       ...omitted.map(({ name, reason }) => `${name}: ${reason}`),
     ],
-    warnings: [
-      ...(hasAbandonedReplay ? [abandonedReplayWarning] : []),
-      ...(hasFallenBack
-        ? [`The clients ran in real time, because the system failed under the scheduler's control: ${runner.fallbackReason}.`]
-        : []),
-      ...(runner.kind.listWarnings?.() ?? []),
-    ],
+    warnings: [...(hasAbandonedReplay ? [abandonedReplayWarning] : []), ...(runner.kind.listWarnings?.() ?? [])],
   }
+}
+
+/** Uncontrolled I/O is no gap here, since the catalogue orders the operations of the clients itself. */
+function listBlindSpots({ caveats, fallbackReason: reason }: SystemCheck['runner']): Gap[] {
+  if (reason === undefined) return caveats.listGaps().filter((gap) => getGapKind(gap) === 'one-connection')
+  const cause = `The clients ran in real time, because the system failed under the scheduler's control: ${reason}.`
+  return [createGap('not-reordered', { cause, remedy: 'Connect the clients directly to the server, without a pooler.' })]
 }
 
 /** Returns sentences about the operations that no schedule could interrupt. */

@@ -125,7 +125,7 @@ export class SystemExecution {
   }
 
   /** The scheduler's measure of the work so far, and its own error, if any. */
-  get scheduler(): Pick<SteppedRun, 'cost' | 'failure' | 'hasReachedServer'> {
+  get scheduler(): Pick<SteppedRun, 'cost' | 'failure' | 'hasReachedServer' | 'record'> {
     return this.#run
   }
 

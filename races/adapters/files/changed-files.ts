@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname, join, sep } from 'node:path'
 import { getOrMake } from '../../../core/get-or-make.ts'
+import { recordInitialData } from '../../oracle/initial-data.ts'
 import { runOutside } from '../../scheduler/context.ts'
 import type { Run, RunCall } from '../../scheduler/run.ts'
 
@@ -85,6 +86,7 @@ export class ChangedFiles {
         run.addNote('A crash can leave a temporary file behind, which was not compared.')
         continue
       }
+      if (initial !== null && !isAppendOnly) recordInitialData(run, this.#label(path), summarize(initial))
       const lines = isAppendOnly ? content?.subarray(initial?.length).toString().match(/.+/g) : undefined
       getOrMake(byName, this.#label(path), () => []).push(lines ? new Set(lines) : content && summarize(content))
     }

@@ -7,10 +7,12 @@
  * A key that the run has not written holds somebody else's data, even if the run has set its time to live. It does not age by virtual time,
  * so the search never deletes it.
  */
+
 import { isDeepStrictEqual } from 'node:util'
 import { sortBy } from '../../../core/collections.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { realDateNow } from '../../../runtime/real-time.ts'
+import { recordInitialData } from '../../oracle/initial-data.ts'
 import { createEndedError } from '../../scheduler/fence.ts'
 import { leasesOf } from '../../scheduler/leases.ts'
 import type { Run, RunCall } from '../../scheduler/run.ts'
@@ -262,7 +264,9 @@ export class RunKeyspace {
     const contents = await Promise.all(keys.map(({ database, name }) => database.readKey(name)))
     const changed = keys.flatMap(({ database, name, initial, hasExpired }, i) => {
       const value = parseKeyContent(contents[i]) ?? (hasExpired ? expiredValue : null)
-      return isDeepStrictEqual(value, initial?.value) ? [] : [[`key ${keyBytes(name)}${database.suffix}`, value] as const]
+      const label = `key ${keyBytes(name)}${database.suffix}`
+      recordInitialData(this.run, label, initial?.value)
+      return isDeepStrictEqual(value, initial?.value) ? [] : [[label, value] as const]
     })
     return Object.fromEntries(sortBy(changed, ([name]) => name))
   }

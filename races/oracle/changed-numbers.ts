@@ -1,0 +1,105 @@
+/**
+ * Tells the varying fields in which a race can hide from those that are only generated. A code that a call draws at random says nothing
+ * about the schedule. A balance that `setup` draws at random and the calls change does, and cannot be compared. A variant that the
+ * first call draws and all calls return can be compared between their results.
+ */
+import { getOrMake } from '../../core/get-or-make.ts'
+import type { Json } from '../../core/json.ts'
+import { beforeKey } from '../adapters/adapter.ts'
+import type { RaceExecution } from '../executor.ts'
+import { readInitialData } from './initial-data.ts'
+import { copyValue, elementsOf, isJsonObject, type RaceOutcome } from './outcome.ts'
+
+/** The runs in which the old values of a field are sought to differ. */
+const maxRuns = 4
+
+/**
+ * Returns the fields in which the calls replace a number that differs from run to run.
+ * @param fields the paths of the varying fields, with `*` for the generated parts of names
+ * @param runSerially runs one serial order, with `ExecutionSettings.observesSetup`
+ */
+export async function listChangedNumbers(fields: readonly string[], runSerially: () => Promise<RaceExecution>): Promise<string[]> {
+  const oldValues = new Map(fields.map((field) => [field, new Set<string>()]))
+  const isUndecided = (): boolean => [...oldValues.values()].some(({ size }) => size === 1)
+  for (let i = 0; fields.length > 0 && (i === 0 || (i < maxRuns && isUndecided())); i++) {
+    const replaced = [...listReplacedNumbers(await runSerially())]
+    for (const [field, seen] of oldValues) {
+      const pattern = new RegExp(`^${field.replace(/[\\^$.+?()[\]{}|]/g, '\\$&').replaceAll('*', '.*')}$`)
+      const numbers = replaced.flatMap(([path, values]) => (pattern.test(path) ? values : []))
+      if (numbers.length > 0) seen.add(String(numbers.sort()))
+    }
+  }
+  return fields.filter((field) => (oldValues.get(field)?.size ?? 0) > 1)
+}
+
+/** Returns, by path, the numbers that `setup` has left and in whose place the calls have put others. */
+function listReplacedNumbers({ run, outcome }: RaceExecution): Map<string, string[]> {
+  const [before, after] = [new Map<string, string[]>(), new Map<string, string[]>()]
+  for (const [name, value] of Object.entries(outcome.state)) {
+    const updated = elementsOf(value)?.filter((row) => isJsonObject(row) && beforeKey in row) ?? []
+    const initial = updated.length > 0 ? updated.map((row) => Object(row)[beforeKey]) : copyValue(readInitialData(run).get(name))
+    collectScalars(initial, name, before)
+    collectScalars(updated.length > 0 ? updated : value, name, after)
+  }
+  const subtract = (some: readonly string[], others: readonly string[] = []): string[] =>
+    [...new Set(some)].filter((one) => isNumber(one) && !others.includes(one))
+  return new Map(
+    [...before].flatMap(([path, old]) => (subtract(after.get(path) ?? [], old).length > 0 ? [[path, subtract(old, after.get(path))]] : [])),
+  )
+}
+
+/** Two varying fields in the results of different calls. */
+type FieldPair = readonly [string, string]
+
+/** The varying fields of results that follow each other in all runs of some serial orders. */
+export interface ResultTies {
+  /** The pairs that are always equal. */
+  readonly equal: readonly FieldPair[]
+  /** The numbers that always differ by the same amount from another, as if the calls had changed one random number. */
+  readonly offset: readonly string[]
+}
+
+/** @param orders the outcomes of the runs of each order */
+export function findResultTies(fields: readonly string[], orders: readonly (readonly RaceOutcome[])[]): ResultTies {
+  const runs = orders.map((outcomes) => outcomes.map(listResultFields))
+  const sample = runs[0]?.[0]
+  const names = fields.filter((name) => sample?.has(name))
+  const pairs = names.flatMap((one, i) =>
+    names.slice(i + 1).flatMap((other): FieldPair[] => (sample?.get(one)?.call === sample?.get(other)?.call ? [] : [[one, other]])),
+  )
+  const isEqual = ([one, other]: FieldPair): boolean => runs.flat().every((run) => run.get(one)?.text === run.get(other)?.text)
+  const hasOffset = ([one, other]: FieldPair): boolean =>
+    runs.every((order) => {
+      const offsets = new Set(order.map((run) => Math.fround(Number(run.get(one)?.text) - Number(run.get(other)?.text))))
+      return offsets.size === 1 && !offsets.has(Number.NaN)
+    })
+  return { equal: pairs.filter(isEqual), offset: [...new Set(pairs.filter((pair) => !isEqual(pair) && hasOffset(pair)).flat())] }
+}
+
+/** Returns a pair of fields that differ in an outcome, although they should be equal. */
+export function findBrokenTie({ equal }: ResultTies, outcome: RaceOutcome): FieldPair | undefined {
+  const fields = equal.length === 0 ? undefined : listResultFields(outcome)
+  return equal.find((pair) => pair.every((name) => fields?.has(name)) && fields?.get(pair[0])?.text !== fields?.get(pair[1])?.text)
+}
+
+function listResultFields({ results }: RaceOutcome): Map<string, { readonly call: string; readonly text: string }> {
+  return new Map(
+    Object.entries(results).flatMap(([call, result]) =>
+      [...collectScalars(result, call, new Map())].map(([path, texts]) => [path, { call, text: String(texts) }] as const),
+    ),
+  )
+}
+
+/** Clients return large and exact numbers as text. */
+function isNumber(text: string): boolean {
+  return /^-?\d+(\.\d+)?(e[+-]\d+)?$/.test(text)
+}
+
+/** Adds the text of each value within another to the list for its path, and returns `found`. */
+function collectScalars(value: Json, path: string, found: Map<string, string[]>): Map<string, string[]> {
+  const elements = elementsOf(value)
+  if (elements !== undefined) for (const element of elements) collectScalars(element, path, found)
+  else if (!isJsonObject(value)) getOrMake(found, path, () => []).push(String(value))
+  else for (const [name, member] of Object.entries(value)) if (name !== beforeKey) collectScalars(member, `${path}.${name}`, found)
+  return found
+}

@@ -1,0 +1,90 @@
+/**
+ * Judges the first run of a search. It is concurrent, because it is the only one in which state that `setup` cannot reset, such as a client
+ * in a module variable, is initialized. It cannot be repeated, and may differ from every later run without any race, so only clear signs of
+ * one count.
+ */
+import { getOrMake } from '../../core/get-or-make.ts'
+import type { RaceExecution } from '../executor.ts'
+import type { RaceLogEntry } from '../scheduler/types.ts'
+import { type ComparisonRules, compareExecution, type SerialReference, type SerialViolation } from './comparison.ts'
+import { isEffectName } from './effects.ts'
+import { elementsOf, type RaceOutcome } from './outcome.ts'
+import { isFailure, isRejection } from './refusal.ts'
+
+/** The outcome and the log of a run. */
+type RunDigest = { readonly outcome: RaceOutcome; readonly log: readonly RaceLogEntry[] }
+
+/** Work that the first run has done more often than any serial run. */
+export interface FirstUseWork {
+  /** The name of the effect, or the text of the statement. */
+  readonly name: string
+  /** The number of times by which the first run exceeds the others. */
+  readonly surplus: number
+}
+
+/** Lists the effects and the insertions of the first run that later runs have fewer of. */
+export function listFirstUseWork(first: RunDigest, serial: readonly RunDigest[]): FirstUseWork[] {
+  const usual = serial.map(groupWork)
+  return [...groupWork(first)].flatMap(([key, names]) => {
+    const surplus = names.length - Math.max(...usual.map((work) => work.get(key)?.length ?? 0))
+    return surplus > 0 ? [{ name: names[0] as string, surplus }] : []
+  })
+}
+
+/** Groups the effects and the insertions of a run by their content, without the words that may be generated. */
+function groupWork({ outcome, log }: RunDigest): Map<string, string[]> {
+  const groups = new Map<string, string[]>()
+  const add = (name: string, content: unknown): unknown =>
+    getOrMake(groups, JSON.stringify([name, content]).replace(/(?=[\w:.-]{8})[\w:.-]*\d[\w:.-]*/g, '*'), () => []).push(name)
+  for (const [name, payloads] of Object.entries(outcome.state))
+    if (isEffectName(name)) for (const payload of elementsOf(payloads) ?? []) add(name, payload)
+  for (const { text, request, error, isEmpty, rowCount } of log)
+    if (request?.isInsert && error === undefined && !isEmpty && rowCount !== 0) add(text, null)
+  return groups
+}
+
+/** Returns how the first run is wrong, or `null`. */
+export function findFirstUseViolation(
+  first: RaceExecution,
+  work: readonly FirstUseWork[],
+  serial: readonly SerialReference[],
+  rules: ComparisonRules,
+): SerialViolation | null {
+  const { run, outcome, conflicts } = first
+  const patterns = serial.flatMap((reference) => reference.patterns)
+  const resultOf = ({ results }: RaceOutcome, name: string): unknown => results[name] ?? null
+  const isUnsuccessful = (other: RaceOutcome, name: string): boolean => resultOf(other, name) === null || isRejection(other.results[name])
+  // A call may find nothing because no run has preceded it. That does not explain why another call gets the result that it should have.
+  const isTurnedAway = (name: string): boolean =>
+    isUnsuccessful(outcome, name) &&
+    !conflicts.includes(name) &&
+    patterns.every((pattern) => !isUnsuccessful(pattern.outcome, name)) &&
+    rules.calls.some((other) =>
+      patterns.some((pattern) => {
+        const results = { ...outcome.results, [name]: outcome.results[other] ?? null }
+        return !pattern.compare({ ...outcome, results }).results.includes(name)
+      }),
+    )
+  // The rules for a test with `check` leave the data and the successful results alone.
+  const withoutEffects = { ...first, outcome: { ...outcome, state: {} } }
+  const { violation } = compareExecution(withoutEffects, serial, { ...rules, hasCheck: true })
+  if (violation?.kind === 'threw') {
+    if (isFailure(violation.cause, outcome.results[violation.call], run.serverErrors) || isTurnedAway(violation.call)) return violation
+  } else if (violation !== null && violation.kind !== 'outcome') return violation
+  const repeated = work.find(({ surplus }) => surplus > 1)
+  if (repeated !== undefined) return { kind: 'repeated', name: repeated.name }
+  return !rules.hasCheck && rules.calls.some(isTurnedAway) ? { kind: 'outcome' } : null
+}
+
+/**
+ * Returns how the first run is wrong, if that is also why the serial run after it has failed. That is so if the first run got further before
+ * it was stuck, or has repeated an operation that the serial run does not perform at all.
+ */
+export function findLastingViolation(first: RaceExecution, serial: RaceExecution): SerialViolation | null {
+  const listOperations = ({ run }: RaceExecution): string[] =>
+    run.log.flatMap(({ text, request }) => (request === undefined ? [] : text.replace(/\w*\d\w*/g, '*')))
+  const later = new Set(listOperations(serial))
+  const own = listOperations(first).filter((text) => !later.has(text))
+  if (first.stuck.length > 0) return own.length > 0 ? { kind: 'stuck', calls: first.stuck } : null
+  return first.checkFailure !== null && new Set(own).size < own.length ? { kind: 'check', ...first.checkFailure } : null
+}
