@@ -7,18 +7,17 @@ const runtime = 'Bun' in globalThis ? 'Bun' : 'Deno'
 const hostLimit = new RegExp(`${runtime} lacks .*; run this test with Node`)
 const read = (path) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
 
-/** Returns `found`, `refused`, `warning` or `passed`. Throws for any other error or warning. */
+/** Returns `found`, `refused`, `gap` or `passed`. Throws for any other error or warning. */
 async function classify(check) {
   try {
     const { warnings, exhausted, untested } = await check
-    const isWarned = warnings.some((warning) => hostLimit.test(warning))
-    if (isWarned && !exhausted) return 'warning'
     assert.deepEqual(warnings, [])
     // The search of `operations` is never exhaustive, and says why.
     assert.ok(exhausted !== false || untested.length > 0, 'the search is not exhaustive')
     return 'passed'
   } catch (error) {
     if (/^(Race|Cluster|Violation)Error$/.test(error.name)) return 'found'
+    if (error.message.includes('the gap not-reordered') && hostLimit.test(error.message)) return 'gap'
     if (error.name === 'UserError' && hostLimit.test(error.message)) return 'refused'
     throw error
   }
@@ -35,7 +34,7 @@ assert.deepEqual(
   rows.map(([name]) => name),
   Object.keys(probes),
 )
-const outcomes = { yes: ['found', 'passed'], warning: ['found', 'warning'], refused: ['refused', 'refused'] }
+const outcomes = { yes: ['found', 'passed'], gap: ['found', 'gap'], refused: ['refused', 'refused'] }
 console.warn = () => {}
 for (const row of rows.filter(([name]) => name.includes(process.argv[2] ?? '')))
   for (const [index, probe] of probes[row[0]].entries()) {
