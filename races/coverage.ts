@@ -139,10 +139,15 @@ export function concludeSearch(
   const names = options.accept?.filter((entry) => typeof entry === 'string')
   const shared = summarize([verdict], acceptGaps(caveats, names, false))
   const reason = describeOpenGaps(shared)
-  if (reason !== null) throw new Error([`checkRaces: inconclusive: ${reason}`, ...formatCaveats(shared)].join('\n  '))
+  if (reason !== null) throw createGapError(reason, shared)
   enforceFailOnWarning('checkRaces', shared, options)
   printCaveats('checkRaces', { ...shared, untested: printed })
   return shared
+}
+
+/** Returns the error of an inconclusive search. */
+export function createGapError(reason: string, caveats: Caveats): Error {
+  return new Error([`checkRaces: inconclusive: ${reason}`, ...formatCaveats(caveats)].join('\n  '))
 }
 
 /** The coverage of a search of `calls`. */

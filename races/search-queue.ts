@@ -5,6 +5,7 @@
 
 import { realTimers } from '../core/timers.ts'
 import type { RequestGuard } from './adapters/http/request-guard.ts'
+import { createGapError } from './coverage.ts'
 import { RaceExecutor } from './executor.ts'
 import type { AnyRaceOptions } from './options.ts'
 import { runOutside } from './scheduler/context.ts'
@@ -32,7 +33,11 @@ export function withExecutor<T>(
     const executor = new RaceExecutor(options, origins)
     try {
       executor.open(guard)
-      return await executor.testTransaction.annotate(search(executor), options.signal)
+      const found = await executor.testTransaction.annotate(search(executor), options.signal)
+      const { gap } = executor.testTransaction
+      const { message } = Object(found) as { readonly message?: string }
+      if (gap === undefined || message === undefined || options.accept?.includes(gap.name)) return found
+      throw createGapError("a schedule fails, but that may be due to the test's transaction", { gaps: [gap] })
     } finally {
       await executor.close().finally(() => executor.straggler && addStraggler(executor.straggler, origins))
       guard.throwIfRefused()
