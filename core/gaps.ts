@@ -300,11 +300,6 @@ const kinds = {
     when: 'all calls of a file have one timestamp, or only an `index` orders the calls of a file that is streamed',
     remedy: 'Record the times with a finer clock.',
   },
-  'uncompared-replicas': {
-    of: 'Histories',
-    when: 'the level is `eventual`, and no key has two final reads',
-    remedy: 'Read each replica with its own client, or mark those reads as final.',
-  },
   'unclear-meaning': {
     of: 'Histories',
     subject: 'NAME',
