@@ -20,7 +20,9 @@ describe.skipIf(!hasClones)(`published histories of workloads${skipNote}`, () =>
   })
 
   it.each(ofWorkloads)('get their known verdict: $file, a $name, is $expected', ({ file, expected, name }) => {
-    const { model, decision } = withHistory(findHistory(file), (path) => verifyWorkloadFile(path, { model: name }))
+    // The histories of counters have no read.
+    const accept = name === 'counter' ? ['no-reads'] : []
+    const { model, decision } = withHistory(findHistory(file), (path) => verifyWorkloadFile(path, { model: name, accept }))
     expect([model, decision.verdict]).toEqual([name, expected === 'valid' ? 'holds' : 'violated'])
   })
 

@@ -72,6 +72,7 @@ it('reads that miss every updated key are a gap, unless the history is short', (
   const check = (count: number, ...others: Call[]) =>
     verify(createHistory(repeat(count, { f: 'write', input: 1, key: 1 }), repeat(count, { f: 'read', key: '1' }), others), register)
   expect(listGaps(check(20))).toEqual(['unread-updates'])
+  expect(listGaps(verify(createHistory(repeat(20, { f: 'write', input: 1 })), register))).toEqual(['unread-updates'])
   expect([check(19).verdict, check(20, { f: 'read', key: 1, output: 1 }).verdict]).toEqual(['holds', 'holds'])
 })
 

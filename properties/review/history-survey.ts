@@ -135,9 +135,20 @@ export class HistorySurvey implements PairingListener {
   /** Returns the caveats about calls that got no answer, and about reads that could not have seen an update. */
   reviewCalls(): Caveats {
     const { reads, updates } = this.#keyUses ?? {}
-    if (reads === undefined || updates === undefined || Math.min(reads.count, updates.count) < manyCalls) return this.#answers.review()
+    const isBlind =
+      !isCustomSpec(this.#spec) && !this.updateResults.hasResults && [...this.calls.keys()].every((f) => f === 'write' || f === 'put')
+    if (
+      reads === undefined ||
+      updates === undefined ||
+      updates.count < manyCalls ||
+      (reads.count < manyCalls && !(isBlind && this.#spec.access))
+    )
+      return this.#answers.review()
     const [[read], [updated]] = [reads.keys, updates.keys]
-    const cause = `No key is both read and updated. The first read is of ${read}, and the first update of ${updated}.`
+    const cause =
+      read === undefined
+        ? 'The history only writes.'
+        : `No key is both read and updated. The first read is of ${read}, and the first update of ${updated}.`
     return mergeCaveats([this.#answers.review(), { gaps: [createGap('unread-updates', { cause })] }])
   }
 

@@ -57,6 +57,11 @@ export class UpdateResults {
     if (isFirstInformative || this.#updates.length < sampleLimit) this.#updates.push(update)
   }
 
+  /** Whether an update has returned something other than an acknowledgement or its argument. */
+  get hasResults(): boolean {
+    return this.#informative.size > 0
+  }
+
   /**
    * Checks that no successful update has returned an error as its result.
    * @throws HistoryError `history-operation` for an update that completed with `ok` but returned an error
