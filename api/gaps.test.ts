@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { type CheckOptions, cell, check, checkTable, defineModel, type Model, monitor, processes } from '../checker/index.ts'
+import { type CheckOptions, cell, cells, check, checkTable, defineModel, ids, type Model, monitor, processes } from '../checker/index.ts'
 import { checkWithResumes } from '../checker/testing/memory-journal.ts'
+import { smallSample } from '../checker/testing/samples.ts'
 import { history, register, sessions, transactions } from './properties.ts'
 
 /** A buyer reserves and pays, unless `typo` is set. A refund needs a budget, and an audit is switched off. */
@@ -116,6 +117,26 @@ describe('an operation that never returns', () => {
     expect(listGaps(defineClient(definition, [...write, read]))).toEqual(['never-returns:read'])
     expect(listGaps(defineClient(definition, [...write, read, ['info', 1]]))).toEqual(['never-returns:read'])
     expect(listGaps(defineClient(definition, [...write, read, ['ok', 1, 1], read]))).toEqual([])
+  })
+
+  it('is the scope of a sample, which may not have gone deep enough', () => {
+    const model = defineModel({
+      name: 'endless',
+      about: '',
+      state: () => ({ counts: cells(5, 0), ops: monitor(history(register)) }),
+      actions: (on) => ({
+        read: on.action({ when: (s) => s.ops.isQuiet, then: (s) => s.ops.invoke(0, 'read') }),
+        count: on.action({
+          each: ids(5),
+          then(s, i) {
+            s.counts[i] = (s.counts[i] as number) + 1
+          },
+        }),
+      }),
+      properties: (on) => ({ linearizable: on.always((s) => s.ops.linearizable) }),
+    })
+    const { sample, gaps, untested } = check(model, smallSample)
+    expect([sample?.isAccepted, gaps, untested]).toEqual([true, [], [expect.stringContaining('Whether a read can return')]])
   })
 
   it('is a gap if no transaction commits', () => {

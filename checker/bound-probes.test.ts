@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest'
 import { finish } from '../core/generators.ts'
 import { probeBounds } from './bound-probes.ts'
 import { type Bug, type CheckOptions, check, defineModel, explore, ids, type Model, program, UserError } from './index.ts'
-import { describeProbeCoverage } from './probe-findings.ts'
 import { prepareSearch } from './run-search.ts'
+import { describeProbeCoverage } from './search/probe-findings.ts'
 import { withSettings } from './settings.ts'
 import { createSteppingClock } from './testing/settings.ts'
 
@@ -107,7 +107,8 @@ describe('probeBounds', () => {
       }),
       properties: (on) => ({ short: on.always((s) => s.word.length < 999) }),
     })
-    const { probes = [] } = check(words, { probeBounds: true })
+    const { probes = [], summary } = check(words, { probeBounds: true })
+    expect(summary).toContain('searched only in part with')
     expect(probes.map(({ isComplete }) => isComplete)).toEqual([false, false, false, false, true])
   })
 

@@ -29,7 +29,7 @@ import { programOptionNames } from './language/options.ts'
 import { type Program, program } from './language/program.ts'
 import { isSetByUser, selectConstants } from './language/select-constants.ts'
 import { MismatchError } from './memo/tiers.ts'
-import { listProbeGaps, type ProbeResults } from './probe-findings.ts'
+import { listProbeGaps, type ProbeResults } from './search/probe-findings.ts'
 import type { BoundProbe, CheckResult, Limit, ProbeWalks, Progress, ScopeProbe } from './search/result.ts'
 import type { Search } from './search/search.ts'
 import { settingsOf, withSettings } from './settings.ts'
@@ -358,7 +358,11 @@ class Prober {
       this.#probes.set(raised, { probe: { raised, property: end.property, options: changes }, generated: end.generated })
     else if (end === 'complete' || end === 'exhausted')
       this.#probes.set(raised, {
-        probe: { raised, isComplete: end === 'complete' && this.#isRead(raised, outcome) && !this.#addsGap(raised) },
+        probe: {
+          raised,
+          isComplete: end === 'complete' && this.#isRead(raised, outcome) && !this.#addsGap(raised),
+          ...(end === 'exhausted' && { isCutShort: true }),
+        },
         generated: Number.MAX_VALUE,
       })
     return outcome

@@ -58,7 +58,7 @@ export class MaelstromHost implements NodeHost {
   readonly #setup: MaelstromHostOptions['setup']
   readonly #reaper: ProcessReaper
   readonly #folders: FreshFolders
-  readonly #warnings: Set<string> = new Set()
+  readonly #untested: Set<string> = new Set()
   #run: RunResources
 
   constructor(options: MaelstromHostOptions) {
@@ -86,7 +86,7 @@ export class MaelstromHost implements NodeHost {
   }
 
   listWarnings(): string[] {
-    return [...this.#warnings]
+    return [...this.#untested]
   }
 
   async endRun(): Promise<void> {
@@ -100,7 +100,7 @@ export class MaelstromHost implements NodeHost {
   }
 
   #createRun(): RunResources {
-    const program = { ...this.#folders.make(), warnings: this.#warnings }
+    const program = { ...this.#folders.make(), untested: this.#untested }
     return { program, services: startServices(), reaper: this.#reaper, processes: [], requests: [], isBroadcast: false }
   }
 }

@@ -35,7 +35,7 @@ export interface NodeProgram {
   /** The virtual time at which the process starts, so that `Date` does not go back in a restart. The real clock ignores it. */
   readonly startMs?: number
   /** Receives sentences about work of the program that escapes the virtual clock. */
-  readonly warnings?: Set<string>
+  readonly untested?: Set<string>
 }
 
 /** The state of a node that has become idle. */
@@ -221,9 +221,7 @@ export class NodeProcess implements SimulatedNode {
   #onIdleReport(text: string): void {
     const { id, hasRead, next, unknownIo } = JSON.parse(text) as PreloadReply
     for (const what of unknownIo)
-      this.#program.warnings?.add(
-        `A node used ${what}, for which the virtual clock cannot wait, so its replies may be late and runs may not repeat.`,
-      )
+      this.#program.untested?.add(`The timing of ${what}, which a node used. The virtual clock cannot wait for it, so runs may not repeat.`)
     const notify = this.#waiting.get(id)
     this.#waiting.delete(id)
     const unread = `${this.id} does not read process.stdin, which the virtual clock needs; try --clock real`

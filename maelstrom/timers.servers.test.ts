@@ -72,6 +72,6 @@ it('runMaelstrom names the work of a native addon, for which the virtual clock c
       parseAstAsync('0')
       return { type: 'echo_ok', echo }
     })`)
-  const { warnings } = await runMaelstrom({ bin, folder: programs.folder, workload: 'echo', schedules: 1 })
-  expect(warnings).toEqual([expect.stringContaining('asynchronous resource of a native addon')])
+  const { untested, warnings } = await runMaelstrom({ bin, folder: programs.folder, workload: 'echo', schedules: 1 })
+  expect([untested.join(), warnings]).toEqual([expect.stringContaining('asynchronous resource of a native addon'), []])
 })

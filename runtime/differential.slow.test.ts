@@ -21,7 +21,7 @@ let node: NodeProcess
 beforeAll(async () => {
   const { output } = await build({ input: join(import.meta.dirname, 'testing/snippet-node.ts'), platform: 'node', write: false })
   const program = resolveProgram({ bin: programs.file('.mjs', output[0].code), folder: programs.folder })
-  node = new NodeProcess('n1', { ...program, warnings: nodeWarnings }, 1, reaper)
+  node = new NodeProcess('n1', { ...program, untested: nodeWarnings }, 1, reaper)
 })
 
 afterAll(async () => {

@@ -1,4 +1,6 @@
 /** Tests the options of `checkCluster` as the target of a model's traces and walks. */
+import fs from 'node:fs'
+import net from 'node:net'
 import { describe, expect, it } from 'vitest'
 import { check, defineModel, type Model, network } from '../../checker/index.ts'
 import type { ClusterOptions } from '../../cluster/options.ts'
@@ -89,6 +91,32 @@ describe('a counterexample of a model that has been fixed', () => {
     const see = { real: (nodes: MirrorNode[]) => nodes[1]?.stored, model: (s: MirrorNode) => s.stored }
     const run = await replayOnTarget(model, lateAck, { ...describeMirror('careless'), see })
     expect(run).toMatchObject({ verdict: 'inconclusive', reason: expect.stringContaining('expose more state in "see"') })
+  })
+})
+
+describe('a gap or the scope of the cluster', () => {
+  const startWith = (act: () => unknown): ClusterOptions<MirrorNode> => ({
+    ...describeMirror(),
+    start(context) {
+      act()
+      return describeMirror().start(context)
+    },
+  })
+  const check = async (options: ClusterOptions<MirrorNode>, accept: string[] = []) => [
+    await replayOnTarget(model, lateAck, options, { accept }),
+    await fuzz(model, options, { ...few, accept }),
+  ]
+
+  it('makes a replay and walks inconclusive, unless it is accepted', async () => {
+    // The sandbox simulates the connection, so it reaches no real address.
+    const [options, name] = [startWith(() => net.connect(7000, '127.0.0.1').on('error', () => {})), 'unbound-address:127.0.0.1:7000']
+    for (const result of await check(options)) expect(result).toMatchObject({ verdict: 'inconclusive', gaps: [{ name }] })
+    for (const result of await check(options, [name])) expect(result).toMatchObject({ verdict: 'conforms', gaps: [{ isAccepted: true }] })
+  })
+
+  it('names real files as untested', async () => {
+    for (const { verdict, untested, warnings = [] } of await check(startWith(() => fs.readFileSync('LICENSE'))))
+      expect([verdict, untested, warnings]).toEqual(['conforms', [expect.stringContaining('real I/O')], []])
   })
 })
 

@@ -4,11 +4,18 @@ import { acceptGaps, describeOpenGaps, type SharedCheckResult, summarize } from 
 import { pick } from '../../core/collections.ts'
 import { joinWithAnd, plural } from '../../core/text/quantities.ts'
 import { formatConstants } from '../language/constants.ts'
+import { describeUnfinishedProbes } from './probe-findings.ts'
 import { type CheckResult, isSuccess, type Limit, type PropertyResult } from './result.ts'
 
 /** Returns the result with its `summary`. Call it again after changing the verdict or the caveats. */
 export function summarizeCheck<Result extends Omit<CheckResult, 'summary'>>(result: Result): Result & SharedCheckResult {
-  return { ...result, ...summarize([describeVerdict(result), ...describeDefaultBounds(result), ...describeNeedlessFaults(result)], result) }
+  return {
+    ...result,
+    ...summarize(
+      [describeVerdict(result), ...describeDefaultBounds(result), ...describeUnfinishedProbes(result), ...describeNeedlessFaults(result)],
+      result,
+    ),
+  }
 }
 
 /** Accepts the named gaps, and makes a pass inconclusive if any other remains. A witness does not depend on them. */

@@ -1,5 +1,6 @@
 /** Finds the operations that a model's clients invoke, but that never return. A history without their results violates nothing. */
-import { createGap, type Gap } from '../../core/gaps.ts'
+import type { Caveats } from '../../core/caveats.ts'
+import { createGap } from '../../core/gaps.ts'
 import type { Program } from '../language/program.ts'
 import type { Checkpoint } from './checkpoint.ts'
 import type { Search } from './search.ts'
@@ -17,9 +18,15 @@ export function measureOperations({ shape }: Program, saved: Checkpoint | undefi
   return operations
 }
 
-/** Call it only after a complete search. */
-export function listUnreturnedOperations({ space, journal }: Search): Gap[] {
-  return Object.entries(measureOperations(space.machine.given, journal?.saved?.checkpoint) ?? {}).flatMap(([subject, hasReturned]) =>
-    hasReturned ? [] : createGap('never-returns', { subject, cause: `A ${subject} is invoked, but none returns in any execution.` }),
-  )
+/** Returns a gap for each such operation after a complete search. Otherwise it may return in a deeper state, or in a walk of another thread. */
+export function reviewUnreturnedOperations({ space, journal }: Search, isComplete: boolean): Caveats {
+  const operations = measureOperations(space.machine.given, journal?.saved?.checkpoint) ?? {}
+  const unreturned = Object.keys(operations).filter((name) => !operations[name])
+  if (!isComplete)
+    return { untested: unreturned.map((name) => `Whether a ${name} can return; add a \`sometimes\` property that needs one.`) }
+  return {
+    gaps: unreturned.map((subject) =>
+      createGap('never-returns', { subject, cause: `A ${subject} is invoked, but none returns in any execution.` }),
+    ),
+  }
 }

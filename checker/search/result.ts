@@ -87,6 +87,8 @@ export interface BoundProbe {
    * proves nothing. The field is present only if the search found neither a violation nor an error.
    */
   readonly isComplete?: boolean
+  /** Whether the search used up its budget before it was complete. */
+  readonly isCutShort?: true
   /** The options that reproduce the violation or the error, if they are added to those of the check. */
   readonly options?: {
     readonly strategy: Strategy

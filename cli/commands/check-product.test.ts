@@ -1,14 +1,32 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { createGap } from '../../core/gaps.ts'
 import { formatProductReport } from '../output/product-text.ts'
 import { runCli } from '../testing/io.ts'
 import { runPrinted } from '../testing/negative-cells.ts'
 import { reportProduct, toCheckArguments } from '../testing/products.ts'
+import * as tables from './run-tables.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'counterpoint-products-'))
 afterAll(() => rmSync(cwd, { recursive: true }))
+
+it('a product is inconclusive if a search of its table has a gap, unless that is accepted', async () => {
+  // No bundled model has a gap, so one is added to the real result.
+  const { runTables } = tables
+  const gaps = [createGap('unhandled-message', { subject: 'net.ack', cause: 'Nothing handles it.' })]
+  const spy = vi
+    .spyOn(tables, 'runTables')
+    .mockImplementation(async (...args) => (await runTables(...args)).map((table) => ({ ...table, gaps })))
+  onTestFinished(() => spy.mockRestore())
+  const argv = [...toCheckArguments(['mongo']), '--property', 'durable']
+  expect(await runCli(argv)).toMatchObject({ status: 3, stdout: expect.stringContaining('gap: Nothing handles it.') })
+  expect(await runCli([...argv, '--accept', 'unhandled-message:net.ack'])).toMatchObject({
+    status: 0,
+    stdout: expect.stringContaining('accepted gap'),
+  })
+})
 
 describe('another name of a model', () => {
   it.each([

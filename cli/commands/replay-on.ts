@@ -153,7 +153,11 @@ export async function runOnTarget(
       // A walk may take a different branch than the trace, so its remaining steps are omitted.
       scenario: replayed.trace.kind === 'path' ? { steps: [] } : scenario,
       kept: keep ? ready.where : null,
-      ...mergeCaveats([ready, { gaps, untested, warnings }, { warnings: warnOfMissedBreakpoint(runs.at(-1)?.steps ?? [], breakAt) }]),
+      ...mergeCaveats([
+        ready.caveats,
+        { gaps, untested, warnings },
+        { warnings: warnOfMissedBreakpoint(runs.at(-1)?.steps ?? [], breakAt) },
+      ]),
       details,
       log: ready.adapter instanceof ClusterAdapter ? ready.adapter.log : undefined,
     })

@@ -23,6 +23,13 @@ const servicesByPort: Readonly<Record<number, string>> = {
 export class UnboundAddresses {
   /** The gap of each address that a node has tried to reach, or `null` if the address is known to be bound. */
   readonly #findings: Map<string, Gap | null> = new Map()
+  /** The judgements that wait for the end of the current run. */
+  readonly #pending: Set<() => void> = new Set()
+
+  /** Judges the addresses of the current run now, for a caller that concludes before it stops the run. */
+  judgePending(): void {
+    for (const judge of this.#pending) judge()
+  }
 
   /** Returns the gaps of the addresses that were unbound in all finished runs. */
   listGaps(): Gap[] {
@@ -39,11 +46,15 @@ export class UnboundAddresses {
     const receivers = ports.route(node, port, host)
     if (this.#findings.get(address) === null || isGroupAddress(host)) return receivers
     const judge = (): void => {
+      this.#pending.delete(judge)
       if (ports.listOwners(node, port, host).length > 0) this.#record(address, null)
       else if (!this.#findings.has(address)) this.#record(address, createUnboundGap(ports, node, port, host, address))
     }
     if (receivers.length > 0) this.#record(address, null)
-    else node.simulator.observer.onStop(judge)
+    else {
+      this.#pending.add(judge)
+      node.simulator.observer.onStop(judge)
+    }
     return receivers
   }
 

@@ -208,7 +208,7 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
   const required = findRequiredSteps(spec.model, replayed)
   return {
     name: `${trace.property} of ${trace.model}`,
-    steps: transitions.map(({ action, args: labels, process, disabled }: AdaptedTransition, i): CallStep => {
+    steps: transitions.map(({ action, args: labels, process, disabled, former: unfixed }: AdaptedTransition, i): CallStep => {
       const { resolvedAction, args } = mapped[i] as (typeof mapped)[number]
       const value = values[i] as Json
       const argumentList = callUserFunction(
@@ -217,9 +217,11 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
       )
       const text = describeStep({ action, args: labels, ...(disabled && { disabled }) })
       const hasCall = spec.actions[action] !== null
-      const [former] = disabled?.former
-        ? tryExpectedValue(spec, resolvedAction, { before: viewAt(sim, disabled.former[0]), after: viewAt(sim, disabled.former[1]), args })
+      const states = disabled?.former ?? unfixed
+      const [former] = states
+        ? tryExpectedValue(spec, resolvedAction, { before: viewAt(sim, states[0]), after: viewAt(sim, states[1]), args })
         : []
+      const showsBug = (observed: Json): boolean => sameJson((observed as Observation).seen, (former as Observation).seen)
       return {
         step: {
           kind: 'operation',
@@ -236,6 +238,7 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
         mayShareCall: (other) => other.process === process && actions.get(other.action)?.call === resolvedAction.call,
         ...required[i],
         ...(disabled && hasCall && expectNoEffect(text, value, former)),
+        ...(!disabled && former !== undefined && !showsBug(value) && { showsBug }),
       }
     }),
     history: () => [],

@@ -4,6 +4,8 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { check, defineModel } from '../../checker/index.ts'
 import { withWaitLimit } from '../../servers/wait-limit.ts'
 import type { TraceDocument } from '../document/format.ts'
+import { replay } from '../document/replay.ts'
+import { drawable, selfContained } from '../drawing/drawable.ts'
 import { type ImplementationSpec, implementation } from './implementation.ts'
 import { replayOnTarget } from './walked-target.ts'
 
@@ -28,7 +30,7 @@ const trace = check(model, { bugs: ['overwrites'] }).violations[0]?.trace as Tra
 type Job = { state: string }
 type JobSpec = ImplementationSpec<Job, { job: string }>
 
-function replayWith(actions: JobSpec['actions'], accept: string[] = []) {
+function replayWith(actions: JobSpec['actions'], accept: string[] = [], replayed = trace) {
   const target = implementation<Job, { job: string }>({
     name: 'worker',
     model,
@@ -37,7 +39,7 @@ function replayWith(actions: JobSpec['actions'], accept: string[] = []) {
     isRefusal: () => true,
     see: { real: (job) => job.state, model: (s) => s.job },
   })
-  return replayOnTarget(model, trace, target, { accept })
+  return replayOnTarget(model, replayed, target, { accept })
 }
 
 const overwrite = (job: Job): unknown => Object.assign(job, { state: 'done' })
@@ -66,6 +68,13 @@ describe('a step that leaves the state unchanged', () => {
   it('is observed again after its deferred work', async () => {
     const run = await replayWith({ finish: (job) => void setTimeout(overwrite, 10, job) })
     expect(run.verdict).toBe('reproduced')
+  })
+
+  it('is observed again if the fixed model still enables it', async () => {
+    const unfixed = { ...selfContained(drawable(replay(model, trace))), bugs: [] }
+    const late = await replayWith({ finish: (job) => void setTimeout(overwrite, 10, job) }, [], unfixed)
+    const fixed = await replayWith({ finish: (job) => void setTimeout(finishIfRunning, 10, job) }, [], unfixed)
+    expect([late.verdict, fixed.verdict]).toEqual(['diverged', 'conforms'])
   })
 
   /** Returns an action that sends a request without awaiting it. The server answers after a delay, or never. */

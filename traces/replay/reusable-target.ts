@@ -1,8 +1,7 @@
 /** Reuses an open target across runs. The adapter is reset between runs if possible, and reopened otherwise. */
 import { isUserError, type Json, UserError } from '../../checker/index.ts'
-import { mergeCaveats } from '../../core/caveats.ts'
+import { type Caveats, type MergedCaveats, mergeCaveats } from '../../core/caveats.ts'
 import { thrownText } from '../../core/errors.ts'
-import type { Gap } from '../../core/gaps.ts'
 import { badHistoryOption } from '../../core/history-options.ts'
 import { canonicalKey } from '../../core/json.ts'
 import { validateOptions } from '../../core/options.ts'
@@ -31,9 +30,8 @@ export class ReusableTarget {
   readonly #target: Target
   readonly #options: TargetOptions
   #open: CachedTarget | null = null
-  readonly #warnings = new Set<string>()
-  /** The gaps of the adapters that have been closed. */
-  #gaps: readonly Gap[] = []
+  /** The warnings of each opening, and the caveats of the adapters that have been closed. */
+  #earlier: Caveats = {}
   #openings = 0
 
   constructor(target: Target, options: TargetOptions, called: string = target.name) {
@@ -48,14 +46,13 @@ export class ReusableTarget {
     return this.#openings
   }
 
-  /** The warnings of every opening so far, without duplicates. */
-  get warnings(): readonly string[] {
-    return [...new Set([...this.#warnings, ...(this.#open?.adapter.listWarnings?.() ?? [])])]
-  }
-
-  /** The gaps of every opening so far, without duplicates. */
-  get gaps(): readonly Gap[] {
-    return mergeCaveats([{ gaps: this.#gaps }, { gaps: this.#open?.adapter.listGaps?.() }]).gaps
+  /** The caveats of every opening so far, without duplicates. */
+  get caveats(): MergedCaveats {
+    const adapter = this.#open?.adapter
+    return mergeCaveats([
+      this.#earlier,
+      { gaps: adapter?.listGaps?.(), untested: adapter?.listUntested?.(), warnings: adapter?.listWarnings?.() },
+    ])
   }
 
   /** The adapter of the latest run, until the target is closed. */
@@ -82,7 +79,7 @@ export class ReusableTarget {
     const opened: CachedTarget = { ...(await this.#openTarget(scenario, replayed)), opening, isSetUp: false }
     this.#open = opened
     this.#openings += 1
-    for (const warning of opened.warnings ?? []) this.#warnings.add(this.#redact(warning))
+    this.#earlier = mergeCaveats([this.#earlier, { warnings: opened.warnings?.map((warning) => this.#redact(warning)) }])
     const begin = async (): Promise<void> => {
       await opened.adapter.setup()
       opened.isSetUp = true
@@ -110,8 +107,7 @@ export class ReusableTarget {
    */
   async close(): Promise<void> {
     const open = this.#open
-    for (const warning of this.warnings) this.#warnings.add(warning)
-    this.#gaps = this.gaps
+    this.#earlier = this.caveats
     this.#open = null
     try {
       await open?.adapter.teardown()

@@ -81,6 +81,6 @@ describe.skipIf(program === null)(`a user's Redis${program === null ? ` (skipped
     const ready = new ReusableTarget(target, { url: `redis://${host}` })
     await ready.ready(target.plan(locks), locks)
     await ready.close()
-    expect(ready.warnings).toEqual([expect.stringContaining('maxmemory-policy allkeys-lru')])
+    expect(ready.caveats.warnings).toEqual([expect.stringContaining('maxmemory-policy allkeys-lru')])
   })
 })

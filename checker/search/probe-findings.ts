@@ -1,9 +1,9 @@
-/** Describes what the searches beyond the bounds of a check have found and covered; see bound-probes.ts. */
-import { uniqBy } from '../core/collections.ts'
-import { createGap, type Gap } from '../core/gaps.ts'
-import { plural } from '../core/text/quantities.ts'
-import { formatConstants } from './language/constants.ts'
-import type { BoundProbe, CheckResult, ScopeProbe } from './search/result.ts'
+/** Describes what the searches beyond the bounds of a check have found and covered; see ../bound-probes.ts. */
+import { uniqBy } from '../../core/collections.ts'
+import { createGap, type Gap } from '../../core/gaps.ts'
+import { plural } from '../../core/text/quantities.ts'
+import { formatConstants } from '../language/constants.ts'
+import type { BoundProbe, CheckResult, ScopeProbe } from './result.ts'
 
 /** The fields that the probes add to the result of a check. */
 export type ProbeResults = Pick<CheckResult, 'probes' | 'scopeProbes' | 'probeWalks'>
@@ -33,8 +33,15 @@ export function describeProbeCoverage({ probes = [], scopeProbes = [], probeWalk
   const parts = [
     ...(places.length > 0 ? [`also holds ${places.join(', and ')}`] : []),
     ...(probeWalks ? [`no violation in ${plural(probeWalks.walks, 'random walk')} with ${formatConstants(probeWalks.constants)}`] : []),
+    ...describeUnfinishedProbes({ probes }),
   ]
   return parts.join('; ') || null
+}
+
+/** Returns a line that names the bounds beyond which a search ran out of its budget, or no line. */
+export function describeUnfinishedProbes({ probes = [] }: ProbeResults): string[] {
+  const unfinished = probes.filter(({ isCutShort }) => isCutShort)
+  return unfinished.length === 0 ? [] : [`searched only in part ${describeProbes(unfinished)}`]
 }
 
 /** Returns a phrase such as `with reads=2 or crashes=1, or outside the boundary`. */
