@@ -15,8 +15,9 @@ import { DuplicateInvocations } from './invocations.ts'
 import type { ScenarioJudge } from './judge.ts'
 import type { OperationsPlan, RaceOperationsResult } from './options.ts'
 
-const noEvidence =
-  'The operations return and store nothing, so only errors and hangs could be found; give observe, or use criticalSection().'
+const noEvidence = 'The operations return and store nothing, so only errors and hangs could be found.'
+/** Matches the source of an operation that checks something itself. */
+const assertionPattern = /assert|expect|\bthrow\b/i
 
 export class OperationsCoverage extends RunCaveats {
   scenarios = 0
@@ -38,7 +39,7 @@ export class OperationsCoverage extends RunCaveats {
     super(pick(plan, 'observe', 'replay'))
     this.#plan = plan
     this.#guard = guard
-    this.#hasEvidence = plan.check !== undefined
+    this.#hasEvidence = plan.check !== undefined || plan.operations.some(({ body }) => assertionPattern.test(String(body)))
   }
 
   addExecution(execution: ScenarioExecution): void {
@@ -74,9 +75,7 @@ export class OperationsCoverage extends RunCaveats {
     )
     const warnings = [
       ...this.warnings,
-      ...(isReplay || this.#hasEvidence ? [] : [noEvidence]),
       ...(isReplay ? [] : judge.review.warnings),
-      ...describeAny(judge.varyingFields, (list) => `The parts of ${list} that vary between sequential runs were not compared.`),
       ...describeAny(isReplay ? [] : unusedEntries, (list) => `These entries of accept match no finding; remove them: ${list}.`),
       ...(teardownFailure === undefined ? [] : [`teardown failed: ${thrownText(teardownFailure.error)}`]),
       ...(executor.hasTeardownHung ? ['teardown did not always finish; if it must, make it an operation to see why.'] : []),
@@ -94,6 +93,7 @@ export class OperationsCoverage extends RunCaveats {
       ...judge.review.untested,
       ...timeouts,
       ...this.assumptions,
+      ...(this.#plan.check === undefined ? [] : describeVarying(judge)),
       ...[...this.#duplicates.names].map(
         (name) =>
           `Whether ${name} may run twice at once with equal arguments, as it did although sequential calls need it once; if not, give it { effect: true }.`,
@@ -126,6 +126,10 @@ export class OperationsCoverage extends RunCaveats {
 
   #listGaps(judge: ScenarioJudge, findings: FindingSet): Gap[] {
     const gaps = this.listGaps()
+    if (!this.isReplay && !this.#hasEvidence)
+      gaps.push(createGap('nothing-ran', { cause: noEvidence, remedy: 'Give observe or check, or use criticalSection().' }))
+    for (const cause of this.#plan.check === undefined ? describeVarying(judge) : [])
+      gaps.push(createGap('not-compared', { cause, remedy: 'Leave them out of the results and of observe, or give check.' }))
     if (!this.isReplay && this.#hasEvidence && !this.#hasOverlap && !this.#hasReference)
       gaps.push(createGap('no-overlap', { cause: 'No two calls overlapped, so no race was possible.' }))
     const undecided = [...judge.undecided].filter((scenario) => !findings.explains(scenario)).length
@@ -139,6 +143,10 @@ export class OperationsCoverage extends RunCaveats {
     const cause = `These failures did not recur, so they need state that setup does not reset, such as a cache that the first call fills: ${failures}.`
     return failures === '' ? gaps : [...gaps, createGap('unrepeatable-failure', { cause })]
   }
+}
+
+function describeVarying({ varyingFields }: ScenarioJudge): string[] {
+  return describeAny(varyingFields, (list) => `The parts of ${list} that vary between sequential runs were not compared.`)
 }
 
 /** Returns a sentence about the items, unless there are none. */

@@ -38,7 +38,10 @@ export async function isReproducible(execution: ScenarioExecution, calls: readon
     ),
     createEvent(parallel.to, parallel.to, 'finish', (steps) => steps.endEvents()),
   ]
-  const interrupted = calls.map((one) => ({ ...one, alternatives: listInterruptions(one.record, execution) }))
+  const interrupted = calls.map((one) => ({
+    ...one,
+    alternatives: [...(one.alternatives ?? []), ...listInterruptions(one.record, execution)],
+  }))
   return (await findOrder(execution, interrupted, source, events)).kind === 'explained'
 }
 
@@ -122,6 +125,20 @@ export function listAttempts(execution: ScenarioExecution, profile: ObjectProfil
   })
 }
 
+/** Makes the calls optional that have only failed to refresh a value; see `ObjectProfile.isRefresh`. */
+export async function excuseRefreshes(
+  { steps }: ScenarioExecution,
+  calls: readonly HistoryCall[],
+  profile: ObjectProfile,
+): Promise<HistoryCall[]> {
+  const excused = new Set<HistoryCall>()
+  for (const { name, owner } of steps.injectedFailures) {
+    const one = calls.find(({ record }) => record.context === owner)
+    if (one?.isOptional === false && (await profile.isRefresh(one.record.call.operation, name))) excused.add(one)
+  }
+  return calls.map((one) => (excused.has(one) ? { ...one, isOptional: true } : one))
+}
+
 /** Returns whether a call may be a read. An acknowledgement or a new ID instead tells the caller that the call has had its effect. */
 function mayBeStale(record: CallRecord, profile: ObjectProfile): boolean {
   const { neverRepeats, isCached = false } = profile.of(record.call.operation)
@@ -142,8 +159,8 @@ function findEndOfStartUp({ scenario, steps, timers }: ScenarioExecution, recove
 
 /**
  * Lists the calls that might complete the work which a failure has interrupted. They have no arguments, so the object must have kept that
- * work. If it was background work, they are a wait and any operation. A failed call may be repeated if it got through some items, or has
- * only cancelled a timer. Otherwise its repetition would hide a flag that it has left set.
+ * work. One is a wait, in which a timer may retry it. If it was background work, they include any operation. A failed call may be repeated
+ * if it got through some items, or has only cancelled a timer. Otherwise its repetition would hide a flag that it has left set.
  */
 export async function listRecoveries(
   execution: ScenarioExecution,
@@ -166,6 +183,7 @@ export async function listRecoveries(
         operations.push(record.call.operation)
     }
   }
+  if (injectedFailures.length > 0) operations.push(wait)
   return [...new Set(operations)].filter(({ domains }) => domains.length === 0).map((operation) => createCall(operation))
 }
 

@@ -5,8 +5,8 @@
  * in `delete | fetch: get returns nothing`. A later failure is taken for a known finding if its scenario contains the trigger and it has the
  * same symptom. If it has further operations, they may distort a wrong result, so it only needs to concern the same result.
  *
- * Failures that consist only in a shared invocation, or in the repetition of an interrupted effect, are named after that cause, whatever
- * their triggers.
+ * Failures that consist only in a shared invocation, in the repetition of an interrupted effect, or in a first use, are named after that
+ * cause, whatever their triggers.
  */
 import { joinWithAnd } from '../../core/text/quantities.ts'
 import type { ScenarioFailure } from './judge.ts'
@@ -54,8 +54,8 @@ export class FindingSet {
    */
   add(failure: ScenarioFailure, schedules: number, shared?: string): void {
     const { scenario } = failure.execution
-    const { text, plainText } = failure.symptom
-    const cause = shared ?? (plainText === undefined ? undefined : text)
+    const { text, plainText, isFirstUse } = failure.symptom
+    const cause = shared ?? (plainText !== undefined || isFirstUse ? text : undefined)
     const trigger = cause ?? describeTrigger(scenario)
     const name = cause ?? `${trigger}: ${text}`
     if (shared === undefined) this.#known.push(failure)

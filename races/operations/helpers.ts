@@ -5,7 +5,7 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import { countRule } from '../../core/options.ts'
 import { type ControlledOptions, controlled, validateCallback } from '../adapters/controlled.ts'
 import { currentCall } from '../scheduler/context.ts'
-import { findScenarioRun } from './scenario-run.ts'
+import { findScenarioRun, listSignals } from './scenario-run.ts'
 
 /**
  * Like `controlled`, but a search of `operations` may also make an invocation fail, without running the function. It then rejects, or, if
@@ -29,8 +29,11 @@ export function fallible<This, Args extends unknown[], Result>(
     const run = findScenarioRun()
     if (run === undefined) currentCall()?.run.addAssumption(`${name} never failed, because only a search of operations injects failures.`)
     const failure = run?.findFailure(name, !isAsyncFunction(callback))
-    if (failure === undefined) return succeed.apply(this, args)
-    return failure.isImmediate ? fail(...args) : reject(...args)
+    if (failure !== undefined) return failure.isImmediate ? fail(...args) : reject(...args)
+    const result = succeed.apply(this, args)
+    const watched = run?.watched
+    if (watched?.name === name) result.then((value) => watched.results.push(value)).catch(() => {})
+    return result
   }
 }
 
@@ -49,7 +52,7 @@ export function criticalSection(limit = 1, name = 'task'): (...args: unknown[]) 
   const invocations = new WeakMap<object, Set<readonly AbortSignal[]>>()
   return async (...args) => {
     const running = getOrMake(invocations, currentCall()?.run ?? work, () => new Set())
-    const signals = args.flatMap((arg) => [arg, Object(arg).signal]).filter((value) => value instanceof AbortSignal)
+    const signals = listSignals(args)
     const count = [...running.add(signals)].filter((all) => !all.some(({ aborted }) => aborted)).length
     const run = findScenarioRun()
     const excess = count > limit ? `${name} exceeds its limit of ${limit} at a time` : undefined

@@ -8,7 +8,7 @@ import { sortBy } from '../../core/collections.ts'
 import { thrownText } from '../../core/errors.ts'
 import { isLanguageError, isMarkedConflict } from '../oracle/refusal.ts'
 import type { RunCall } from '../scheduler/run.ts'
-import type { EventStep, Execution } from './executor.ts'
+import type { Execution, SequentialStep } from './executor.ts'
 import type { OperationsPlan } from './options.ts'
 import type { ObjectProfile } from './profile.ts'
 import { type CallRecord, isRunningAt, type TimerEvent } from './scenario-run.ts'
@@ -25,7 +25,7 @@ export interface HistoryCall {
   /** Whether the order may leave the call out. */
   readonly isOptional: boolean
   /** The steps that may take the call's place. */
-  readonly alternatives?: readonly EventStep[]
+  readonly alternatives?: readonly SequentialStep[]
 }
 
 /** Matches the name, code or message of an error that reports a timeout. */
@@ -61,7 +61,12 @@ export function listHistoryCalls(
     )
     const deadline = Math.max(placedBy, ...overtakers.map((other) => other.returnedAt))
     const isRefused = isParallel && (others.length > 0 || hasTimer) && outcome !== undefined && isMarkedConflict(outcome.value, plan)
-    return { record, deadline, isResultUnknown: false, isOptional: isRefused, ...excuse }
+    // The time that another call sleeps meanwhile adds to that of `advanceClock` in a sequential order, but not in the run.
+    const overlapsSleep = execution.timers.some(
+      ({ at, owner }) => isRunningAt(at, record) && others.some(({ context }) => context === owner),
+    )
+    const alternatives = overlapsSleep && record.advancedToMs !== undefined ? [{ untilMs: record.advancedToMs }] : []
+    return { record, deadline, alternatives, isResultUnknown: false, isOptional: isRefused, ...excuse }
   })
 }
 

@@ -83,14 +83,18 @@ function findSpan(calls: readonly CallRecord[], invocation: Invocation): Record<
 
 /**
  * Yields copies of a run without some of the effects that were interrupted and then repeated, each with the interruption in words.
- * Nothing in a run tells such a second load from a double charge, so the user must.
+ * Nothing in a run tells such a second load from a double charge, so the user must. The words are `null`, and the copy comes first, if the
+ * effects were *cancelled*: their own signals were aborted, and their operations do not have an effect on every call, as a payment does.
  */
-export async function* dropInterruptedEffects(execution: ScenarioExecution): AsyncGenerator<readonly [cause: string, ScenarioExecution]> {
+export async function* dropInterruptedEffects(
+  execution: ScenarioExecution,
+  profile: ObjectProfile,
+): AsyncGenerator<readonly [cause: string | null, ScenarioExecution]> {
   const { calls, effects, outcome, plan, scenario, steps, timers } = execution
   const contents = new Map<unknown, string>()
   for (const { name, args, read } of effects) contents.set(args, JSON.stringify([name, await read()]))
   const invocations = steps.invocations.filter(({ args }) => contents.has(args))
-  let subsets: { readonly cause: string; readonly invocation: Invocation }[][] = [[]]
+  let subsets: { readonly cause: string | null; readonly invocation: Invocation }[][] = [[]]
   for (const invocation of invocations) {
     const { from, to } = findSpan(calls, invocation)
     const repeat = invocations.findLast((other) => contents.get(other.args) === contents.get(invocation.args)) as Invocation
@@ -100,16 +104,19 @@ export async function* dropInterruptedEffects(execution: ScenarioExecution): Asy
       ...(scenario.hasEarlyTimers && timers.some(({ at, reason }) => reason === 'beforeWork' && isWithin(at)) ? ['a timeout'] : []),
       ...listOvertakers(execution, invocation).flatMap(({ call, invokedAt }) => (invokedAt < repeat.invokedAt ? call.operation.name : [])),
     ]
+    const owner = calls.find(({ context }) => context === invocation.owner)
+    const isCancelled = repeat.cancelled.includes(invocation) && !(owner && profile.of(owner.call.operation).repeatsEffect)
     if (cause !== undefined && repeat !== invocation && subsets.length < maxSubsets)
-      subsets = subsets.flatMap((subset) => [subset, [...subset, { cause, invocation }]])
+      subsets = subsets.flatMap((subset) => [subset, [...subset, { cause: isCancelled ? null : cause, invocation }]])
   }
-  for (const subset of sortBy(subsets.slice(1), 'length')) {
+  const findCause = (subset: (typeof subsets)[number]): string | null => subset.find(({ cause }) => cause !== null)?.cause ?? null
+  for (const subset of sortBy(subsets.slice(1), [(one) => findCause(one) !== null, 'length'])) {
     const kept = effects.filter(({ args }) => !subset.some(({ invocation }) => invocation.args === args))
     const state = Object.fromEntries([
       ...Object.entries(outcome.state).filter(([name]) => !isEffectName(name)),
       ...Object.entries(await groupEffects(kept, plan.harmless)).map(([name, payloads]) => [name, copyValue(payloads)]),
     ])
-    yield [subset[0]?.cause as string, { ...execution, outcome: { ...outcome, state } }]
+    yield [findCause(subset), { ...execution, outcome: { ...outcome, state } }]
   }
 }
 

@@ -3,7 +3,7 @@ import { sortBy } from '../../core/collections.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { mergeSampleCaveats, noCaveats, type SampleCaveats } from '../../properties/review/sample.ts'
 import { ReplayStrategy } from '../search/replay-string.ts'
-import { hasHarmlessEvents, hasRetried, isReproducible, listAttempts, listRecoveries } from './events.ts'
+import { excuseRefreshes, hasHarmlessEvents, hasRetried, isReproducible, listAttempts, listRecoveries } from './events.ts'
 import { patiences, type ScenarioExecution, type ScenarioExecutor, type SequentialStep } from './executor.ts'
 import { listHistoryCalls } from './history.ts'
 import { dropInterruptedEffects } from './invocations.ts'
@@ -92,16 +92,20 @@ export class ScenarioJudge {
     return isReal
   }
 
-  /** Rewords the symptoms of a run if it would be right without some effects that were interrupted and then repeated. */
+  /**
+   * Rewords the symptoms of a run if it would be right without some effects that were interrupted and then repeated. It has none if those
+   * effects were cancelled.
+   */
   async #nameRepeatedEffects(symptoms: Symptom[], execution: ScenarioExecution, ignored: ReadonlySet<CallRecord>): Promise<Symptom[]> {
     if (symptoms.length === 0 || !symptoms.every(findEffect)) return symptoms
-    for await (const [cause, reduced] of dropInterruptedEffects(execution)) {
+    for await (const [cause, reduced] of dropInterruptedEffects(execution, this.#profile)) {
       const remaining = await this.#compare(reduced, ignored)
-      if (remaining.length === 0 || (await this.#isDueToEvents(reduced, ignored, remaining)))
-        return symptoms.map((symptom) => {
-          const text = `${findEffect(symptom)} runs again after ${cause}`
-          return { ...symptom, text, subject: text, plainText: symptom.text }
-        })
+      if (remaining.length > 0 && !(await this.#isDueToEvents(reduced, ignored, remaining))) continue
+      if (cause === null) return []
+      return symptoms.map((symptom) => {
+        const text = `${findEffect(symptom)} runs again after ${cause}`
+        return { ...symptom, text, subject: text, plainText: symptom.text }
+      })
     }
     return symptoms
   }
@@ -117,7 +121,7 @@ export class ScenarioJudge {
     calls.push(...attempts)
     if (attempts.length > 0 && (await findOrder(execution, calls, source)).kind === 'explained') return true
     const isHarmless =
-      (await hasHarmlessEvents(execution, calls, source)) ||
+      (await hasHarmlessEvents(execution, await excuseRefreshes(execution, calls, profile), source)) ||
       (await this.#recovers(execution, ignored, await listRecoveries(execution, calls, source, this.#executor.latencyMs)))
     return isHarmless && isReproducible(execution, calls, source)
   }

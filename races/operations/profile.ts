@@ -3,12 +3,13 @@
  * the judge tells a wait from a hang and a timeout from a sleep. A replay learns the same.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
+import { formatValue } from '../../core/text/format-value.ts'
 import { isMarkedConflict } from '../oracle/refusal.ts'
 import { ReplayStrategy } from '../search/replay-string.ts'
 import type { Execution, ScenarioExecutor, SequentialStep } from './executor.ts'
 import type { ResolvedOperation } from './options.ts'
 import { createScenario, type ScenarioCall } from './scenario.ts'
-import { type CallRecord, isRunningAt } from './scenario-run.ts'
+import { type CallRecord, isRunningAt, type ScenarioRun } from './scenario-run.ts'
 
 /** The sequential behaviour of one operation. */
 export interface OperationTraits {
@@ -45,6 +46,8 @@ export class ObjectProfile {
   readonly #traits: Map<string, OperationTraits> = new Map()
   /** Caches the result of `mayWait` for each operation's name. */
   readonly #mayWait: Map<string, boolean> = new Map()
+  /** Caches the result of `isRefresh` for each operation's and function's name. */
+  readonly #refreshes: Map<string, Promise<boolean>> = new Map()
 
   constructor(operations: readonly ResolvedOperation[], executor: ScenarioExecutor) {
     this.#operations = operations
@@ -89,6 +92,30 @@ export class ObjectProfile {
     if (this.of(operation).waker !== undefined) return true
     if (!this.#mayWait.has(operation.name)) this.#mayWait.set(operation.name, await this.#tryWaking(operation, order))
     return this.#mayWait.get(operation.name) === true
+  }
+
+  /**
+   * Returns whether an operation only reloads a value through a `fallible` function, so that it loses nothing if it ignores a failure. It
+   * has no arguments, a second call in a row changes nothing, and the function returns data but is not given any that varies.
+   */
+  isRefresh(operation: ResolvedOperation, name: string): Promise<boolean> {
+    return getOrMake(this.#refreshes, JSON.stringify([operation.name, name]), async () => {
+      if (operation.domains.length > 0 || this.#executor.plan.createReference !== undefined) return false
+      const results: unknown[] = []
+      const watch = { token: 'watch', perform: (steps: ScenarioRun) => (steps.watched = { name, results }) }
+      const runRepeated = (times: number): Promise<Execution> => {
+        const order = [0, 1, 2].flatMap((round) => [
+          ...Array.from({ length: times }, () => createCall(operation, 1000)),
+          ...this.#operations.flatMap((other, index) => (other === operation ? [] : createCall(other, 1 + 100 * round + index, round))),
+        ])
+        return this.#executor.runOrder([watch, ...order.map((call) => ({ call, isHeld: false }))])
+      }
+      const [once, twice] = [await runRepeated(1), await runRepeated(2)]
+      const invocations = twice.steps.invocations.filter((one) => one.name === name)
+      const isLoader = invocations.every(({ isEffect, args }) => !isEffect && formatValue(args) === formatValue(invocations[0]?.args))
+      const describe = ({ outcome }: Execution): string => JSON.stringify([outcome.results, outcome.state])
+      return isLoader && results.some((result) => typeof result !== 'boolean' && result !== undefined) && describe(once) === describe(twice)
+    })
   }
 
   /** Forgets the operations that seemed to hang, since they may only have needed more time. */

@@ -57,6 +57,8 @@ export interface CallRecord {
   advancesClock?: boolean
   /** The virtual time that the call has passed to `advanceClock`. */
   advancedMs?: number
+  /** The virtual time to which that has led. */
+  advancedToMs?: number
 }
 
 /** An invocation of a `fallible` function that has failed. */
@@ -86,6 +88,8 @@ export interface Invocation extends ControlledInvocation {
   readonly invokedAt: number
   /** The moment at which the caller got the result, or `Infinity`. */
   returnedAt: number
+  /** The earlier invocations of effects whose own signals had been aborted when this one began. */
+  readonly cancelled: readonly Invocation[]
 }
 
 /** The limits after which an unfinished call counts as blocked. */
@@ -130,6 +134,11 @@ export function findScenarioRun(): ScenarioRun | undefined {
   return run && scenarioRuns.get(run)
 }
 
+/** Lists the signals that a function gets, as arguments or as the `signal` of one. */
+export function listSignals(args: readonly unknown[]): AbortSignal[] {
+  return args.flatMap((arg) => [arg, Object(arg).signal]).filter((value) => value instanceof AbortSignal)
+}
+
 /** Returns whether a call has started and not ended at a moment. */
 export function isRunningAt(at: number, { invokedAt, returnedAt }: CallRecord): boolean {
   return invokedAt < at && at < returnedAt
@@ -157,6 +166,8 @@ export class ScenarioRun {
   readonly timeouts: Map<number, boolean> = new Map()
   /** The moments between which the clients ran, and the length of the log at the first. */
   readonly parallel: { from: number; to: number; logLength: number } = { from: 0, to: 0, logLength: 0 }
+  /** A `fallible` function whose results are collected. */
+  watched: { readonly name: string; readonly results: unknown[] } | undefined
   hasSection = false
   /** Whether `settle` does nothing. */
   skipsSettling = false
@@ -188,7 +199,9 @@ export class ScenarioRun {
     this.#settings = settings
     scenarioRuns.set(run, this)
     run.onInvocation = (begun) => {
-      const invocation = { ...begun, invokedAt: this.tick(), returnedAt: Number.POSITIVE_INFINITY }
+      const isCancelled = ({ isEffect, args }: Invocation): boolean => isEffect && listSignals(args).some(({ aborted }) => aborted)
+      const cancelled = begun.isEffect ? this.invocations.filter(isCancelled) : []
+      const invocation = { ...begun, cancelled, invokedAt: this.tick(), returnedAt: Number.POSITIVE_INFINITY }
       this.invocations.push(invocation)
       return () => (invocation.returnedAt = this.tick())
     }
@@ -333,8 +346,9 @@ export class ScenarioRun {
     const advance = this.#advance
     const context = currentCall() as RunCall
     const record = this.calls.find((one) => one.context === context)
-    if (record !== undefined) Object.assign(record, { advancesClock: true, advancedMs: (record.advancedMs ?? 0) + ms })
     advance.targetMs = Math.max(advance.targetMs, this.run.nowMs) + ms
+    if (record !== undefined)
+      Object.assign(record, { advancesClock: true, advancedMs: (record.advancedMs ?? 0) + ms, advancedToMs: advance.targetMs })
     advance.timers = 0
     return new Promise((resolve) => {
       const fire = (): void => {

@@ -22,6 +22,7 @@ import { runExclusively } from '../search-queue.ts'
 import { OperationsCoverage } from './coverage.ts'
 import { type ScenarioExecution, ScenarioExecutor } from './executor.ts'
 import { FindingSet, isSameSymptom, listFaults, type RaceFinding } from './findings.ts'
+import { findFirstUseFailure, runTogether } from './first-use.ts'
 import { type FaultOffers, ScenarioGenerator } from './generator.ts'
 import { mergeSharingCalls } from './invocations.ts'
 import { type ScenarioFailure, ScenarioJudge } from './judge.ts'
@@ -125,12 +126,16 @@ class OperationsSearch {
 
   /** @param replay the decoded option `replay`, if it is given and has only operations and values of this test */
   async run(replay: ScenarioReplay | undefined): Promise<RaceOperationsResult | RaceFailure> {
+    this.#executor.watchdog.describe(['Two clients were each calling every operation.'])
+    // The first runs open connections, load modules, and show which I/O the object has.
+    const first = await runTogether(this.#executor)
     this.#executor.watchdog.describe(['The operations were running one at a time.'])
-    // The first run opens connections, loads modules, and shows which I/O the object has.
     const sequence = createScenario({ prefix: this.#plan.operations.map((operation) => createCall(operation)) })
     await this.#executor.runScenario(sequence, new ReplayStrategy(''))
     this.#executor.resetDate()
     const early = await this.#executor.runScenario(sequence, new ReplayStrategy(''))
+    const firstUse = await findFirstUseFailure(first, early, this.#executor)
+    if (firstUse !== null) this.#findings.add(firstUse, 1)
     await this.#profile.learn()
     let isReplayed = false
     try {
@@ -356,6 +361,7 @@ class OperationsSearch {
 
   /** Repeats the run of a finding and its closest order, to record their source locations and results. */
   async #locate(finding: RaceFinding): Promise<LocatedFinding> {
+    if (finding.symptom.isFirstUse) return { ...finding, closest: undefined, hasRecurred: true }
     const { scenario, schedule } = finding.execution
     const execution = await this.#executor.runScenario(scenario, new ReplayStrategy(schedule), { locates: true })
     const again = await this.#judge.findFailure(execution, ({ text }) => text === finding.symptom.text)

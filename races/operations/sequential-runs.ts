@@ -25,6 +25,8 @@ export interface OrderNode {
 export const finalToken = 'end'
 /** The number of runs of an order whose results vary in more than IDs and times. */
 const runsOfVaryingOrder = 8
+/** The largest rounding error. The absolute part allows for a subtraction whose exact result is 0. */
+const rounding = { absolute: 1e-11, relative: 1e-14 } as const
 
 /** The runs of one sequential order. */
 export class SequentialRun {
@@ -51,10 +53,10 @@ export class SequentialRun {
     return this.#outcomes.length > 1 || (this.execution.outcome.clock.mockOffsetMs !== undefined && this.pattern.generated.size > 0)
   }
 
-  /** Returns whether an outcome has this order's result under a name. Most results are equal as text, and need no pattern. */
+  /** Returns whether an outcome has this order's result under a name. Most results are alike, and need no pattern. */
   hasResult(name: string, actual: RaceOutcome): boolean {
     const expected = this.execution.outcome.results[name]
-    if (JSON.stringify(expected) === JSON.stringify(actual.results[name])) return true
+    if (isAlike(expected, actual.results[name])) return true
     if (!this.hasGeneratedValues && (typeof expected !== 'object' || expected === null)) return false
     return !getOrMake(this.#differences, actual, () => this.pattern.compare(actual)).results.includes(name)
   }
@@ -62,9 +64,8 @@ export class SequentialRun {
   /** Returns whether an outcome has this order's final state, and the same references between its generated values. */
   hasState(actual: RaceOutcome, ignores: (name: string) => boolean): boolean {
     const { outcome } = this.execution
-    const isEqual = (name: string): boolean =>
-      ignores(name) || JSON.stringify(outcome.results[name]) === JSON.stringify(actual.results[name])
-    if (JSON.stringify(outcome.state) === JSON.stringify(actual.state) && Object.keys(outcome.results).every(isEqual)) return true
+    const isEqual = (name: string): boolean => ignores(name) || isAlike(outcome.results[name], actual.results[name])
+    if (isAlike(outcome.state, actual.state) && Object.keys(outcome.results).every(isEqual)) return true
     return this.pattern.matches(actual, ignores) !== false
   }
 
@@ -95,6 +96,19 @@ export class SequentialRun {
       this.#pattern = undefined
     }
   }
+}
+
+/** Returns whether two JSON values differ at most by rounding errors, which the order of floating-point additions decides. */
+function isAlike(one: unknown, other: unknown): boolean {
+  if (one === other) return true
+  if (typeof one === 'number' && typeof other === 'number')
+    return (
+      !(Number.isInteger(one) && Number.isInteger(other)) && Math.abs(one - other) <= rounding.absolute + rounding.relative * Math.abs(one)
+    )
+  if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null) return false
+  const keys = Object.keys(one)
+  const hasSameShape = Array.isArray(one) === Array.isArray(other) && keys.length === Object.keys(other).length
+  return hasSameShape && keys.every((key) => isAlike(Reflect.get(one, key), Reflect.get(other, key)))
 }
 
 /** The sequential runs of one set of calls. The *path* of an order is the tokens of its elements, each after a space. */

@@ -22,6 +22,8 @@ export interface Symptom {
   readonly subject: string
   /** The ordinary description, if the symptom is only that an interrupted effect is repeated; see invocations.ts. */
   readonly plainText?: string
+  /** Whether only the first run in a process can have the symptom; see first-use.ts. */
+  readonly isFirstUse?: boolean
   readonly culprit?: CallRecord | undefined
   /** The closest sequential order, if the symptom is a difference from it. */
   readonly mismatch?: Mismatch
