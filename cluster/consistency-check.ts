@@ -171,7 +171,8 @@ export class ConsistencyCheck {
     const { spec } = this.#consistency
     const events = this.#convert(given)
     const hasResult = (f: string): boolean => spec.signatures?.[f]?.returns !== acknowledgement
-    if (!events.some(({ type, f }) => type === 'ok' && hasResult(f)))
+    const isShown = ({ type, value }: HistoryEvent<Value>): boolean => type === 'ok' && !(spec.allowsMisses && value === null)
+    if (!events.some((event) => isShown(event) && hasResult(event.f)))
       return { ...noCaveats, hasHeld: false, inapplicable: 'no call returned a value to check' }
     const { result, caveats } = this.#review(level, events, 'any')
     const { decision } = result
@@ -182,7 +183,9 @@ export class ConsistencyCheck {
     }
     if (decision.verdict === 'holds') return { ...caveats, hasHeld: true }
     const reason = decision.verdict === 'unknown' ? decision.reached : decision.reason
-    const lacksReads = decision.verdict === 'inapplicable' && !events.some(({ type, f }) => type === 'ok' && spec.observers.has(f))
+    // All final reads of a cache may miss.
+    const hasReads = !spec.allowsMisses && events.some(({ type, f }) => type === 'ok' && spec.observers.has(f))
+    const lacksReads = decision.verdict === 'inapplicable' && !hasReads
     return {
       ...caveats,
       hasHeld: false,

@@ -38,6 +38,7 @@ export {
 } from './spec.ts'
 export {
   bank,
+  cache,
   casRegister,
   counter,
   deque,

@@ -17,7 +17,7 @@ const preferredSpecs = ['register', 'cas-register']
 const lastResortSpec = 'etcd'
 export const versionedSpecs: readonly string[] = ['versioned-key-value', 'tagged-key-value', 'zookeeper']
 /** The specifications that operation names cannot distinguish from `key-value`. */
-const keyValueVariants = ['swap-key-value', ...versionedSpecs]
+const keyValueVariants = ['swap-key-value', 'cache', ...versionedSpecs]
 
 /**
  * Chooses the built-in specification for a history.

@@ -51,7 +51,7 @@ export function findFinalReads(
     reads.length > 0 ? [] : (operations.find((operation) => !isRead(operation)) ?? []),
   )
   const exempt = problem.operations.filter((read) => hasResult(read) && isExempt(read)).length
-  const [unread] = isMarked ? unreadUpdates : []
+  const [unread] = isMarked && !problem.spec.allowsMisses ? unreadUpdates : []
   const missing = unread === undefined ? 'no read' : `no final read of ${describeObject(unread)}`
   const when = `after the last write completed${quietNs ? ' and the quiet period had passed' : ''}`
   return {

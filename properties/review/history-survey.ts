@@ -94,8 +94,9 @@ export class HistorySurvey implements PairingListener {
     if (hasFailed && !isWithoutEffect(f, event, { fail: 'observed' })) this.#failed.add(f)
     this.conflictStatuses.add(invocation, event, this.#spec)
     const isObserver = this.#spec.observers.has(invocation.f)
+    const isMiss = isObserver && value === null && this.#spec.allowsMisses
     if (isObserver && type === 'ok' && value === null && this.reading.nil === 'unknown' && event.observed !== true) this.unknownReads++
-    else if (hasFailed ? !isObserver && !isWithoutEffect(f, event, this.reading) : type === 'ok')
+    else if (hasFailed ? !isObserver && !isWithoutEffect(f, event, this.reading) : type === 'ok' && !isMiss)
       (this.calls.get(invocation.f) as OperationCalls).hasResult = true
     if (type === 'ok' || (type === 'fail' && this.#isAnswer(event, isObserver))) this.#answers.addAnswer(invocation.f, event.time)
     if (type !== 'ok') return

@@ -3,7 +3,7 @@ import type { Spec } from '../spec.ts'
 import { bank } from './bank.ts'
 import { counter } from './counter.ts'
 import { etcd } from './etcd.ts'
-import { keyValue } from './key-value.ts'
+import { cache, keyValue } from './key-value.ts'
 import { fencedLock, lease, mutex, ownedMutex, reentrantMutex, semaphore } from './lock.ts'
 import { log } from './log.ts'
 import { multiRegister } from './multi-register.ts'
@@ -17,6 +17,7 @@ import { versionedKeyValue, zookeeper } from './versioned.ts'
 
 export {
   bank,
+  cache,
   casRegister,
   counter,
   deque,
@@ -55,6 +56,7 @@ export const specs: ReadonlyMap<string, Spec> = new Map(
     swapKeyValue,
     versionedKeyValue,
     taggedKeyValue,
+    cache,
     zookeeper,
     etcd,
     counter,

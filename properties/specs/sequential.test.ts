@@ -5,6 +5,7 @@ import type { Spec } from '../spec.ts'
 import { sequenceOf, verdictOf } from '../testing/verdict-of.ts'
 import {
   bank,
+  cache,
   casRegister,
   counter,
   deque,
@@ -57,6 +58,10 @@ const table: readonly (readonly [Spec, Sequences])[] = [
       'write 1; write 2 crashes; read = 2; read = 1',
       'write 1; read = "1"',
     ],
+  }),
+  rows(cache, {
+    allows: ['put 1; get = 1; get = null; put 2; get = 2'],
+    refuses: ['get = 1', 'put 1; put 2; get = null; get = 1', 'put 1; delete; get = 1'],
   }),
   rows(swapKeyValue, {
     allows: ['put 1 = null; put 2 = 1; delete = 2; get = null', 'put 1 crashes; put 2 = 1'],

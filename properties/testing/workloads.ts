@@ -4,6 +4,7 @@ import { defineSpec, type Spec } from '../spec.ts'
 import { etcdRequests } from '../specs/etcd.ts'
 import {
   bank,
+  cache,
   casRegister,
   counter,
   deque,
@@ -175,6 +176,10 @@ export const workloads: readonly Workload[] = [
   workloadFor(swapKeyValue, {
     calls: [['get', null], (n) => ['put', n % 4], ['delete', null]],
     scripts: { 'an overwritten previous value': [real('put', u1), real('put', u2), forged('put', u3, u1, 1)] },
+  }),
+  workloadFor(cache, {
+    calls: [['get', null], (n) => ['put', n % 4], ['delete', null]],
+    scripts: { 'a stale read': [real('put', u1), real('put', u2), forged('get', null, u1, 1)] },
   }),
   workloadFor(versionedKeyValue, {
     calls: [['get', null], (n) => ['put', [n % 3, n >> 3]], (n) => ['put', [n % 3, n % 3]]],

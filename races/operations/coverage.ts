@@ -16,8 +16,6 @@ import type { ScenarioJudge } from './judge.ts'
 import type { OperationsPlan, RaceOperationsResult } from './options.ts'
 
 const noEvidence = 'The operations return and store nothing, so only errors and hangs could be found.'
-/** Matches the source of an operation that checks something itself. */
-const assertionPattern = /assert|expect|\bthrow\b/i
 
 export class OperationsCoverage extends RunCaveats {
   scenarios = 0
@@ -39,7 +37,7 @@ export class OperationsCoverage extends RunCaveats {
     super(pick(plan, 'observe', 'replay'))
     this.#plan = plan
     this.#guard = guard
-    this.#hasEvidence = plan.check !== undefined || plan.operations.some(({ body }) => assertionPattern.test(String(body)))
+    this.#hasEvidence = plan.check !== undefined
   }
 
   addExecution(execution: ScenarioExecution): void {
@@ -127,7 +125,7 @@ export class OperationsCoverage extends RunCaveats {
   #listGaps(judge: ScenarioJudge, findings: FindingSet): Gap[] {
     const gaps = this.listGaps()
     if (!this.isReplay && !this.#hasEvidence)
-      gaps.push(createGap('nothing-ran', { cause: noEvidence, remedy: 'Give observe or check, or use criticalSection().' }))
+      gaps.push(createGap('nothing-ran', { cause: noEvidence, remedy: 'Return their results, give observe or check, or use criticalSection().' }))
     for (const cause of this.#plan.check === undefined ? describeVarying(judge) : [])
       gaps.push(createGap('not-compared', { cause, remedy: 'Leave them out of the results and of observe, or give check.' }))
     if (!this.isReplay && this.#hasEvidence && !this.#hasOverlap && !this.#hasReference)

@@ -74,7 +74,7 @@ describe('a load that is abandoned', () => {
   const load = fallible(async (_key: string, _options: { signal: AbortSignal }) => 'row', 'load', { effect: true })
 
   /** A load is cancelled once all its callers have aborted, or after half a second. */
-  const createLoader = (forgetsNextLoad: boolean) => {
+  const createLoader = (forgetsNextLoad: boolean, passesSignal: boolean) => {
     let entry: { value: Promise<string>; controller: AbortController; callers: number } | undefined
     let stored: string | undefined
     return (signal?: AbortSignal) => {
@@ -82,7 +82,7 @@ describe('a load that is abandoned', () => {
       if (stored !== undefined) return stored
       if (entry === undefined) {
         const controller = new AbortController()
-        const loading = load('a', { signal: controller.signal })
+        const loading = load('a', { signal: (passesSignal ? controller : new AbortController()).signal })
         const timer = setTimeout(() => controller.abort(new Error('timed out')), 500)
         const value = new Promise<string>((resolve, reject) => {
           controller.signal.onabort = () => {
@@ -106,12 +106,17 @@ describe('a load that is abandoned', () => {
       return own.value
     }
   }
-  const createOptions = (forgetsNextLoad: boolean) => ({
-    setup: () => createLoader(forgetsNextLoad),
+  const createOptions = (forgetsNextLoad: boolean, passesSignal = false) => ({
+    setup: () => createLoader(forgetsNextLoad, passesSignal),
     operations: { get: [abortSignal, (get: ReturnType<typeof createLoader>, signal: AbortSignal) => get(signal)] } as const,
     schedules: 500,
   })
   const accept = ['load runs again after a timeout', 'load runs again after an abort']
+
+  it('passes if its own signal was aborted, unless its end makes the cache forget the next load', async () => {
+    expect(await listFindings(createOptions(false, true))).toEqual([])
+    expect(await listFindings({ ...createOptions(true, true), schedules: 1500 })).not.toEqual([])
+  })
 
   it('is one finding for each cause, whose report gives the entry that accepts it', async () => {
     const { findings, message } = await expectRace(createOptions(false))
@@ -131,6 +136,17 @@ describe('a load that is abandoned', () => {
 describe('a charge', () => {
   const charge = controlled(async () => 'receipt', 'charge', { effect: true })
   const refund = controlled(async () => {}, 'refund', { effect: true })
+
+  it('fails if it is repeated after a timeout has aborted its signal', async () => {
+    const send = controlled(async (_: AbortSignal) => 'receipt', 'charge', { effect: true })
+    const pay = async () => {
+      const controller = new AbortController()
+      const timer = setTimeout(() => controller.abort(), 500)
+      const receipt = await send(controller.signal).finally(() => clearTimeout(timer))
+      return controller.signal.aborted ? send(new AbortController().signal) : receipt
+    }
+    expect(await listFindings({ setup: () => ({}), operations: { pay } })).toEqual(['charge runs again after a timeout'])
+  })
 
   it('fails if it is repeated because its lease has expired', async () => {
     const findings = await listFindings({

@@ -460,3 +460,59 @@ for (const backoffMs of [0, 800])
       })
     },
   )
+
+testForms('a buffer that an interval flushes', { 'drops a failed batch': /when send fails: observe/ }, (bug) =>
+  listFindings({
+    setup() {
+      const counts = { pending: 0, total: 0, flush }
+      const send = fallible(async (count: number) => (counts.total += count), 'send')
+      async function flush(): Promise<void> {
+        const count = counts.pending
+        counts.pending = 0
+        if (count > 0) await send(count).catch(() => (counts.pending += bug ? 0 : count))
+      }
+      setInterval(flush, 200).unref()
+      return counts
+    },
+    operations: { increment: (counts) => (++counts.pending > 0 ? counts.flush() : undefined) },
+    observe: ({ total }) => total,
+  }),
+)
+
+class Settings {
+  value = 'default'
+  remote = 'initial'
+  readonly #enqueue = createQueue()
+  readonly #load = fallible(async () => this.remote, 'load')
+  readonly #erase = fallible(async () => {
+    this.remote = ''
+  }, 'erase')
+
+  refresh = () => this.#attempt(async () => (this.value = await this.#load()))
+  count = () => this.#attempt(async () => (this.remote = `${await this.#load()}+`))
+  clear = () => this.#attempt(this.#erase)
+
+  async #attempt(task: () => Promise<unknown>): Promise<void> {
+    await this.#enqueue(task).catch(() => {})
+  }
+}
+
+testForms(
+  'a refresh that keeps its last value',
+  { 'treats a write alike': /^clear, when erase fails/, 'treats an increment alike': /^count, when load fails/ },
+  (bug) => {
+    const name = bug === undefined ? 'refresh' : bug === 'treats a write alike' ? 'clear' : 'count'
+    const get = ({ value, remote }: Settings) => [value, remote]
+    return listFindings({ setup: () => new Settings(), operations: { get, [name]: (settings: Settings) => settings[name]() } })
+  },
+)
+
+it('lets an advanceClock that overlaps a sleep end at the same time in an order', async () => {
+  const findings = await listFindings({
+    setup: () => ({ startMs: Date.now(), enqueue: createQueue() }),
+    operations: { nap: ({ enqueue }) => enqueue(() => sleep(400)), wait: () => advanceClock(600) },
+    observe: ({ startMs }) => Date.now() - startMs,
+    schedules: 150,
+  })
+  expect(findings).toEqual([])
+})

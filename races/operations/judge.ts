@@ -184,8 +184,12 @@ export class ScenarioJudge {
       const descriptions = verdict.mismatches.map((mismatch) => describeMismatch(mismatch, execution))
       return sortBy(descriptions, [(symptoms) => symptoms.length, ([first]) => first?.text])[0] as Symptom[]
     }
-    if (verdict.kind === 'undecided') this.undecided.add(execution.scenario)
-    else if (createReference === undefined)
+    if (verdict.kind === 'undecided') {
+      // Every order must be tried to refute a run, so one with a cancelled effect may get no further than this.
+      for await (const [cause, reduced] of dropInterruptedEffects(execution, this.#profile))
+        if (cause === null && (await findOrder(reduced, calls, this.#createSource(execution.scenario))).kind === 'explained') return []
+      this.undecided.add(execution.scenario)
+    } else if (createReference === undefined)
       for (const { record, isResultUnknown } of calls)
         if (record.outcome === undefined && !isResultUnknown && !(await this.#profile.mayWait(record.call, verdict.witness.order)))
           return [

@@ -284,3 +284,34 @@ it('stops when its signal is aborted, and tears down every object', async () => 
   )
   expect([calls, open]).toEqual([50, 0])
 })
+
+it('ignores a rounding error, but not a lost fraction', async () => {
+  const step = controlled(async () => {}, 'step')
+  const search = (isAtomic: boolean) => {
+    const add = async (sum: { value: number }, amount: number) => {
+      const before = sum.value
+      await step()
+      sum.value = (isAtomic ? sum.value : before) + amount / 2
+      await step()
+      sum.value += amount / 2
+    }
+    return listFindings({ setup: () => ({ value: 0.1 }), operations: { add: [[0.2, 0.7], add] }, observe: ({ value }) => value })
+  }
+  expect(await search(true)).toEqual([])
+  expect(await search(false)).not.toEqual([])
+})
+
+it.each([
+  [false, ['effect register is repeated on first use']],
+  [true, []],
+])('tests the first use of a client that setup does not reset; its promise is shared: %s', async (isShared, findings) => {
+  const register = controlled(async () => 'session', 'register', { effect: true })
+  let client: unknown
+  const use = async () => (client ??= isShared ? register() : await register())
+  expect(await listFindings({ setup: () => ({}), operations: { use }, schedules: 100 })).toEqual(findings)
+})
+
+it('has a gap if the operations return and store nothing', async () => {
+  const use = controlled(async (_: object) => {}, 'use')
+  await expect(listFindings({ setup: () => ({}), operations: { use }, schedules: 100 })).rejects.toThrow('the gap nothing-ran')
+})
