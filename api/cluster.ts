@@ -26,7 +26,8 @@ import {
   type SharedClusterOptions,
   validateClusterOptions,
 } from '../cluster/options.ts'
-import { searchCluster, warnOfUnusedEntries } from '../cluster/search.ts'
+import { warnOfUnusedEntries } from '../cluster/review.ts'
+import { searchCluster } from '../cluster/search.ts'
 import { describeOpenGaps, enforceFailOnWarning } from '../core/caveats.ts'
 import { withPrintedProgress } from '../core/progress.ts'
 import { requireReplaceable } from '../io/output-file.ts'

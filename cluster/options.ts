@@ -101,7 +101,8 @@ export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'error
   readonly network?: 'unordered' | 'fifo'
   /**
    * The number of runs. By default 5,000: fewer if they reach 10 million events or the nodes are processes, and up to 15,000 while they
-   * stay below 1.5 million events. Unless this or `timeMs` is given, the search also stops after 30 seconds.
+   * stay below 1.5 million events. Unless this or `timeMs` is given, the search also stops after 30 seconds, or within
+   * 50 if it needs them for 100 runs.
    */
   readonly runs?: number
   /** Selects the sample of runs; 1 by default. */
@@ -120,7 +121,7 @@ export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'error
   /** The maximum latency of a message without faults. By default 10 ms, or a tenth of the longest timer if that is less. */
   readonly latencyMs?: number
   /**
-   * The number of events at which a run ends, with a warning; 200,000 by default. If `eventually` has been false for a minute by then, it
+   * The number of events at which a run ends; 200,000 by default. If `eventually` has been false for a minute by then, it
    * is violated.
    */
   readonly maxEvents?: number

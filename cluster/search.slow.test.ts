@@ -6,6 +6,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { checkCluster } from '../api/cluster.ts'
 import { clock } from '../core/clock.ts'
 import { growOnlySet, register } from '../properties/index.ts'
+import type { Untyped } from './disk.ts'
 import type { ClusterNodeContext, ClusterOptions } from './options.ts'
 import { encodePlan } from './replay-string.ts'
 import { checkBriefly, findFailure, observeRuns } from './testing/check.ts'
@@ -131,6 +132,7 @@ describe('a pass', () => {
         counts: (nodes) => nodes.every(({ writes }) => writes >= 0),
       },
       linearizable: register,
+      accept: ['untested-property:linearizable'],
     })
     expect(untested).toEqual(['oneLeader', 'linearizable'])
     expect(summary).toContain('Held in every run of 3 nodes: counts, noFailure.')
@@ -309,14 +311,22 @@ it.each([
 describe('the default time limit', () => {
   const options = { nodes: 1, quiet: true, start: () => ({}), calls: { idle: () => {} } }
 
-  it('stops the search after 30 s without a warning, unless runs is given', async () => {
+  const checkSlowly = (runMs: number, more: object = {}) => {
     let nowMs = 0
     vi.spyOn(clock, 'now').mockImplementation(() => nowMs)
     onTestFinished(() => void vi.restoreAllMocks())
-    const beforeRun = () => (nowMs += 1000)
-    const limited = await checkCluster({ ...options, beforeRun })
-    expect(limited).toMatchObject({ runs: 24, warnings: [], summary: expect.stringContaining('stopped after 30 s') })
-    expect(await checkCluster({ ...options, beforeRun, runs: 50 })).toMatchObject({ runs: 50 })
+    return checkCluster({ ...options, beforeRun: () => (nowMs += runMs), ...more }).finally(() => expect(nowMs).toBeLessThanOrEqual(50_000))
+  }
+
+  it('stops the search after 30 s, or later at 100 runs', async () => {
+    expect(await checkSlowly(200)).toMatchObject({ runs: 141, warnings: [], summary: expect.stringContaining('default time limit') })
+    expect(await checkSlowly(400)).toMatchObject({ runs: 100, gaps: [] })
+  })
+
+  it('leaves a gap if 50 s allow fewer, unlike a limit of the user', async () => {
+    await expect(checkSlowly(1000)).rejects.toThrow(/the gap too-few-runs.*allowed only 41 runs/s)
+    expect(await checkSlowly(1000, { runs: 35 })).toMatchObject({ runs: 35, gaps: [] })
+    expect(await checkSlowly(1000, { timeMs: 5000 })).toMatchObject({ runs: 3, gaps: [] })
   })
 
   it('is mentioned if it ends the shrinking of a violation', async () => {
@@ -361,8 +371,33 @@ describe('a call that returns a refusal', () => {
     expect((await checkBriefly(options)).warnings).toEqual([])
   })
 
-  it('causes a warning if it never returns anything else', async () => {
-    const { warnings } = await checkBriefly({ ...options, start: () => [1] })
-    expect(warnings).toEqual([expect.stringContaining('Every result of book looks like a refusal')])
+  it('is a gap if it never returns anything else', async () => {
+    await expect(checkBriefly({ ...options, start: () => [1] })).rejects.toThrow('the gap nothing-ran')
+    const calls = { ...options.calls, count: (seats: number[]) => seats.length }
+    await expect(checkBriefly({ ...options, calls, start: () => [1] })).rejects.toThrow('the gap always-refused:book')
   })
+})
+
+describe('a field that a property reads', () => {
+  const check = (holds: (node: Untyped) => boolean) =>
+    checkBriefly<Untyped>({
+      ...{ nodes: 1, runs: 5 },
+      start: () => ({ term: 0, error: undefined }),
+      calls: { elect: (node) => Object.assign(node, { term: node.term + 1, leader: 0 }).term },
+      always: { sound: Object.assign((nodes: Untyped[]) => nodes.every(holds), { toString: () => String(holds) }) },
+    })
+  const leads = (node: Untyped) => node.state === 'leader'
+
+  it.each<[string, (node: Untyped) => boolean]>([
+    ['alone', (node) => node.state !== 'leader'],
+    ['beside one that changes', (node) => node.term < 0 || node.state !== 'leader'],
+    ['in a helper', (node) => !leads(node)],
+  ])('is a gap if it never exists, and is read %s', (_, holds) => expect(check(holds)).rejects.toThrow('the gap misspelt-field:state'))
+
+  it.each<[string, (node: Untyped) => boolean]>([
+    ['is declared', (node) => !node.error],
+    ['appears later', (node) => node.term < 0 || node.leader !== 1],
+    ['is known to be optional', (node) => node.term >= (node.snapshot?.term ?? 0)],
+    ['has a computed name', (node) => node[`vote${node.term}`] !== 1 && JSON.stringify(node) !== ''],
+  ])('is no gap if it %s', async (_, holds) => expect((await check(holds)).gaps).toEqual([]))
 })

@@ -78,7 +78,7 @@ const kinds = {
   'misspelt-field': {
     of: 'Models',
     subject: 'FIELD',
-    when: 'the model reads a field that no value has, and whose name is close to that of another',
+    when: "a model reads a field that no value has, and whose name is close to that of another, or a cluster's property reads one that no node has",
     remedy: 'Correct the name, or give the field an initial value.',
   },
   'outside-boundary': {
@@ -256,7 +256,7 @@ const kinds = {
   'too-few-runs': {
     of: 'Clusters',
     when: 'the default time limit ends a check before it has made 100 runs',
-    remedy: 'Raise timeMs, or set runs.',
+    remedy: "Set runs or timeMs, and raise the test's timeout to match.",
   },
   'unbound-address': {
     of: 'Clusters',

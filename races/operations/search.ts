@@ -38,7 +38,7 @@ import { describeFindings, type LocatedFinding, outlineSearch } from './report.t
 import { createScenario, decodeReplay, encodeReplay, formatScenarioCall, type ObjectScenario, type ScenarioReplay } from './scenario.ts'
 import type { CallRecord } from './scenario-run.ts'
 import { type ShrinkCandidate, shrinkFailure } from './shrink.ts'
-import type { Symptom } from './symptoms.ts'
+import { listDirectSymptoms, type Symptom } from './symptoms.ts'
 
 /** The default budget of the scenarios that follow the basic ones, in steps. Confirming and shrinking a failure are free. */
 const defaultWork = { base: 12_000, perOperation: 2000 } as const
@@ -129,20 +129,17 @@ class OperationsSearch {
     this.#executor.watchdog.describe(['Two clients were each calling every operation.'])
     // The first runs open connections, load modules, and show which I/O the object has.
     const first = await runTogether(this.#executor)
-    this.#executor.watchdog.describe(['The operations were running one at a time.'])
-    const sequence = createScenario({ prefix: this.#plan.operations.map((operation) => createCall(operation)) })
-    await this.#executor.runScenario(sequence, new ReplayStrategy(''))
-    this.#executor.resetDate()
-    const early = await this.#executor.runScenario(sequence, new ReplayStrategy(''))
-    const firstUse = await findFirstUseFailure(first, early, this.#executor)
-    if (firstUse !== null) this.#findings.add(firstUse, 1)
-    await this.#profile.learn()
+    let early = first
     let isReplayed = false
     try {
+      early = await this.#prepare(first)
       isReplayed = replay !== undefined && (await this.#replay(replay))
       if (!isReplayed && this.#plan.replay !== undefined) this.#coverage.abandonReplay()
       if (!isReplayed) await this.#searchAll()
     } catch (error) {
+      // A race of the first run may have broken state that `setup` needs.
+      const [symptom] = this.#findings.all.length > 0 || error instanceof UserError ? [] : listDirectSymptoms(first)
+      if (symptom !== undefined) this.#findings.add({ execution: first, symptom }, 1)
       this.#noteInterruption('finish', error)
     }
     const located: LocatedFinding[] = []
@@ -164,6 +161,19 @@ class OperationsSearch {
       ...(this.#plan.seed === 1 ? [] : [`The seed was ${this.#plan.seed}; a replay needs it too.`]),
       ...this.#coverage.listGaps().map(describeGap),
     ])
+  }
+
+  /** Judges the first run, and learns the object's profile. Returns a sequential run of every operation. */
+  async #prepare(first: ScenarioExecution): Promise<ScenarioExecution> {
+    this.#executor.watchdog.describe(['The operations were running one at a time.'])
+    const sequence = createScenario({ prefix: this.#plan.operations.map((operation) => createCall(operation)) })
+    await this.#executor.runScenario(sequence, new ReplayStrategy(''))
+    this.#executor.resetDate()
+    const early = await this.#executor.runScenario(sequence, new ReplayStrategy(''))
+    const firstUse = await findFirstUseFailure(first, early, this.#executor)
+    if (firstUse !== null) this.#findings.add(firstUse, 1)
+    await this.#profile.learn()
+    return early
   }
 
   async #searchAll(): Promise<void> {

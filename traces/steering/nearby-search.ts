@@ -145,8 +145,8 @@ export async function replayNearby(
   const ordinary = await getOrMake(searches, options.nodes, () => withHost(createHost, (host) => searchOrdinarily(guide, options, host)))
   if (typeof ordinary === 'object' && 'run' in ordinary) return describeFailure(ordinary, 'search', runs)
   const shared = mergeCaveats([nearby, ordinary].flatMap((search) => (typeof search === 'string' ? [] : pick(search, 'gaps', 'warnings'))))
-  // Only the trace's own property must have been tested, which is judged below.
-  const sharedGaps = shared.gaps.filter((gap) => getGapKind(gap) !== 'untested-property')
+  // Only the trace's own property and calls must have been tested, which is judged below.
+  const sharedGaps = shared.gaps.filter((gap) => !['untested-property', 'always-refused', 'nothing-ran'].includes(getGapKind(gap)))
   const conclude = (verdict: NearbyReplay['verdict'], reason: string, gaps: readonly Gap[] = []): NearbyReplay => ({
     verdict,
     reason,
