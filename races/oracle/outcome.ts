@@ -9,6 +9,7 @@ import { settlesWithin } from '../../core/timers.ts'
 import { realDateNow } from '../../runtime/real-time.ts'
 import type { Run } from '../scheduler/run.ts'
 import type { Fixtures } from './fixtures.ts'
+import { parseIfJson } from './lossless-json.ts'
 
 export interface RaceOutcome {
   /** Maps the name of each call to its return value, or to `{ [thrownKey]: message }` if it threw. */
@@ -152,14 +153,9 @@ class ValueCopier {
     return copy
   }
 
-  /** Parses JSON text, so that its fields are compared one by one. A number of 16 digits could lose precision. */
   #copyText(text: string): Json {
-    if (!/^[[{]/.test(text) || /[:,[]\s*-?\d{16}/.test(text)) return decodeTokens(text)
-    try {
-      return this.copy(JSON.parse(text))
-    } catch {
-      return text
-    }
+    const value = parseIfJson(text)
+    return typeof value === 'string' ? decodeTokens(value) : this.copy(value)
   }
 
   #copyObject(value: object): Json {

@@ -1,5 +1,7 @@
 /** Describes an HTTP request as an outgoing effect. */
+
 import { isUtf8 } from 'node:buffer'
+import { parseIfJson } from '../../oracle/lossless-json.ts'
 import type { OutgoingEffect } from '../../scheduler/types.ts'
 import { describeRequest, redactTokens } from './describe-request.ts'
 
@@ -42,10 +44,5 @@ function parseBody(bytes: Buffer, contentType: string): string | object {
   const text = bytes.toString()
   if (contentType.includes('x-www-form-urlencoded')) return Object.fromEntries(new URLSearchParams(text))
   const boundary = /boundary="?([^";]+)/.exec(contentType)?.[1]
-  if (boundary !== undefined) return text.replaceAll(boundary, '')
-  try {
-    return text.startsWith('{') ? (JSON.parse(text) as object) : text
-  } catch {
-    return text
-  }
+  return boundary === undefined ? parseIfJson(text) : text.replaceAll(boundary, '')
 }

@@ -1,5 +1,7 @@
 /** Converts the contents of keys to the values of a snapshot. */
+
 import { isUtf8 } from 'node:buffer'
+import { parseIfJson } from '../../oracle/lossless-json.ts'
 import { listPairs } from './commands.ts'
 
 /** Converts a reply of `readKeyScript`. An absent key is `null`. */
@@ -34,11 +36,5 @@ function parseFields(data: Buffer[]): Record<string, unknown> {
 
 /** Parses JSON documents, so that one generated field does not make the oracle ignore the others. */
 export function parseString(data: Buffer): unknown {
-  if (!isUtf8(data)) return `0x${data.toString('hex')}`
-  const text = data.toString()
-  try {
-    return /^[[{]/.test(text) ? JSON.parse(text) : text
-  } catch {
-    return text
-  }
+  return isUtf8(data) ? parseIfJson(data.toString()) : `0x${data.toString('hex')}`
 }

@@ -5,6 +5,7 @@ import net from 'node:net'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { listCallerFiles } from '../../../runtime/caller-files.ts'
 import type { Patches } from '../../../runtime/patches.ts'
+import { parseLosslessJson } from '../../oracle/lossless-json.ts'
 import { runOutside } from '../../scheduler/context.ts'
 import type { RunCall } from '../../scheduler/run.ts'
 import { describeRowCount, describeValue } from '../../scheduler/step-facts.ts'
@@ -207,7 +208,16 @@ function patchPool(pool: MysqlPool, patches: Patches, scheduler: SqlScheduler): 
 
 const statusFlags = { inTransaction: 1, autocommit: 2 }
 /** Overrides the options with which the application may have changed the form of rows. */
-const plainRows = { rowsAsArray: false, nestTables: false, typeCast: (_: unknown, next: () => unknown) => next() }
+const plainRows = { rowsAsArray: false, nestTables: false, supportBigNumbers: true, typeCast: readField }
+
+/** Reads a column without the rounding that `mysql2` applies to JSON, and on request to decimals. */
+function readField(
+  field: { type: string; extendedFormat?: string; string(encoding: string): string | null },
+  next: () => unknown,
+): unknown {
+  if (field.type.endsWith('DECIMAL')) return field.string('utf8')
+  return field.type === 'JSON' || field.extendedFormat === 'json' ? parseLosslessJson(field.string('utf8') ?? 'null') : next()
+}
 
 function wrapConnection(connection: MysqlConnection, Connection: MysqlModule['Connection']): MysqlClient {
   const { host, port, socketPath } = connection.config
@@ -234,7 +244,7 @@ function wrapConnection(connection: MysqlConnection, Connection: MysqlModule['Co
     async openSideConnection() {
       // The application may drop its default database.
       const overrides = { pool: undefined, database: undefined, queryFormat: undefined, namedPlaceholders: false, typeCast: true }
-      const values = { supportBigNumbers: true, dateStrings: true }
+      const values = { dateStrings: true }
       const config = Object.assign(Object.create(Object.getPrototypeOf(connection.config)), connection.config, overrides, values)
       return connectOwnConnection(new Connection({ config }))
     },

@@ -1,11 +1,13 @@
 /** Converts between the values and the texts of PostgreSQL. */
+
 import { formatValue } from '../../../core/text/format-value.ts'
+import { parseLosslessJson } from '../../oracle/lossless-json.ts'
 
 /** Returns the parser for the text of a PostgreSQL type, by its OID. It covers booleans, numbers and JSON, and arrays of simple values. */
 export function findPostgresParser(type: number): (text: string) => unknown {
   if (type === 16) return (text) => text === 't'
   if ([21, 23, 700, 701].includes(type)) return Number
-  if (type === 114 || type === 3802) return JSON.parse
+  if (type === 114 || type === 3802) return parseLosslessJson
   if (type !== 1007 && type !== 1009) return String
   const parseElement = (text: string): unknown => (type === 1007 ? Number(text) : text.replace(/^"|"$/g, '').replace(/\\(.)/g, '$1'))
   return (text) => (text.match(/"(?:[^"\\]|\\.)*"|[^{},]+/g) ?? []).map(parseElement)
