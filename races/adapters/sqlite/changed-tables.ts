@@ -22,6 +22,10 @@ export interface SqliteConnection extends SqliteReader {
   reopen<T>(file: string, use: (reader: SqliteReader) => Promise<T>): Promise<T>
 }
 
+export interface SyncSqliteConnection extends SqliteConnection {
+  querySync(sql: string): SqliteRow[]
+}
+
 interface EmbeddedTable {
   readonly rows: readonly SqliteRow[]
   /** The `INTEGER PRIMARY KEY` column, whose value SQLite chooses unless an insert gives it. */
@@ -48,14 +52,15 @@ export class ChangedTables {
   /** The connections that have changed rows, and whether each would wait for a lock. */
   readonly #writers: Map<SqliteConnection, boolean> = new Map()
   readonly #databases: WatchedDatabase[] = []
-  readonly #inserts: ParsedSql[] = []
+  readonly #inserts: Set<ParsedSql> = new Set()
   /** The labels of the tables that the first run changed. They are in every snapshot, so that a run without changes has an empty entry. */
   #regular: ReadonlySet<string> | undefined
 
   beginRun(): void {
     this.#connections.clear()
     this.#writers.clear()
-    this.#databases.length = this.#inserts.length = 0
+    this.#inserts.clear()
+    this.#databases.length = 0
   }
 
   /**
@@ -63,12 +68,29 @@ export class ChangedTables {
    * lock on a database that this method reads.
    */
   async prepare(run: Run, connection: SqliteConnection, sql: ParsedSql): Promise<void> {
-    if (sql.changesRows) this.#inserts.push(sql)
-    if (sql.verbs.includes('attach')) run.addUnseen('a SQLite database that a call attaches')
+    this.#noteStatement(run, sql)
     await reportFailure(run, 'SQLite', async () => {
-      if (!this.#connections.has(connection)) await this.#watchConnection(run, connection)
+      if (!this.#connections.has(connection))
+        for (const { read, file } of this.#addConnection(connection, await connection.query('pragma database_list')))
+          await this.watch(run, 'SQLite', read, file)
       if (sql.changesRows && !this.#writers.has(connection)) await this.#addWriter(run, connection)
     })
+  }
+
+  /** Like `prepare`, for a synchronous client. `sql` is `undefined` if the client does not reveal it. */
+  prepareSync(run: Run, connection: SyncSqliteConnection, sql: ParsedSql | undefined): void {
+    if (sql !== undefined) this.#noteStatement(run, sql)
+    if (this.#connections.has(connection)) return
+    try {
+      for (const { read, file, schema } of this.#addConnection(connection, connection.querySync('pragma database_list'))) {
+        const queries = queryTables(schema)
+        let step = queries.next()
+        while (!step.done) step = queries.next(connection.querySync(step.value))
+        this.#databases.push({ product: 'SQLite', read, file, initial: step.value })
+      }
+    } catch (error) {
+      run.addUnseen(describeFailure('SQLite', error))
+    }
   }
 
   /** Reads a database now, and again for the snapshot. */
@@ -96,18 +118,32 @@ export class ChangedTables {
     return state
   }
 
-  async #watchConnection(run: Run, connection: SqliteConnection): Promise<void> {
-    const files: string[] = []
-    this.#connections.set(connection, files)
-    for (const row of await connection.query('pragma database_list')) {
+  #noteStatement(run: Run, sql: ParsedSql): void {
+    if (sql.changesRows) this.#inserts.add(sql)
+    if (sql.verbs.includes('attach')) run.addUnseen('a SQLite database that a call attaches')
+  }
+
+  /**
+   * Records the files of a connection, and returns its databases that are not watched yet.
+   * @param list the result of `pragma database_list`
+   */
+  #addConnection(
+    connection: SqliteConnection,
+    list: readonly SqliteRow[],
+  ): (Pick<WatchedDatabase, 'read' | 'file'> & { schema: string })[] {
+    const databases = list.map((row) => {
       const [schema, file] = [String(row['name']), String(row['file'])]
-      if (file !== '') files.push(file)
-      const read = (): Promise<EmbeddedTables> =>
-        connection.isOpen() || file === ''
-          ? readTables(connection, schema)
-          : connection.reopen(file, (reader) => readTables(reader, 'main'))
-      if (file === '' || !this.#databases.some((database) => database.file === file)) await this.watch(run, 'SQLite', read, file)
-    }
+      const read = async (): Promise<EmbeddedTables> => {
+        if (connection.isOpen()) return readTables(connection, schema)
+        return file === '' ? new Map() : connection.reopen(file, (reader) => readTables(reader, 'main'))
+      }
+      return { read, file, schema }
+    })
+    this.#connections.set(
+      connection,
+      databases.flatMap(({ file }) => file || []),
+    )
+    return databases.filter(({ file }) => file === '' || !this.#databases.some((database) => database.file === file))
   }
 
   /**
@@ -131,7 +167,7 @@ export class ChangedTables {
   #createKeyTokens(initial: EmbeddedTables, current: EmbeddedTables): Map<string, Map<unknown, string>> {
     const tokens = new Map<string, Map<unknown, string>>()
     for (const [name, { rows, key }] of current) {
-      if (key === undefined || this.#inserts.some((sql) => givesKey(sql, name, key))) continue
+      if (key === undefined || [...this.#inserts].some((sql) => givesKey(sql, name, key))) continue
       const known = new Set(initial.get(name)?.rows.map((row) => row[key]))
       for (const row of rows) if (!known.has(row[key])) getOrMake(tokens, name, () => new Map()).set(row[key], randomUUID())
     }
@@ -145,25 +181,44 @@ export async function readBusyTimeout(reader: SqliteReader): Promise<number> {
 }
 
 async function reportFailure(run: Run, product: string, read: () => Promise<void>): Promise<void> {
-  await read().catch((error: unknown) => run.addUnseen(`a ${product} database that cannot be read (${thrownText(error)})`))
+  await read().catch((error: unknown) => run.addUnseen(describeFailure(product, error)))
 }
 
-/** Reads the tables of a schema. Leaves out the shadow tables of virtual tables, whose layout depends on the order of writes. */
+function describeFailure(product: string, error: unknown): string {
+  return `a ${product} database that cannot be read (${thrownText(error)})`
+}
+
 async function readTables(reader: SqliteReader, schema: string): Promise<EmbeddedTables> {
+  const queries = queryTables(schema)
+  let step = queries.next()
+  while (!step.done) step = queries.next(await reader.query(step.value))
+  return step.value
+}
+
+/**
+ * Yields the queries that read the tables of a schema, and receives their rows. Leaves out the shadow tables of virtual tables, whose layout
+ * depends on the order of writes.
+ */
+function* queryTables(schema: string): Generator<string, EmbeddedTables, SqliteRow[]> {
   const quote = (text: string, mark: string): string => mark + text.replaceAll(mark, mark + mark) + mark
   const from = 'from pragma_table_list t'
   const where = `where t.schema = ${quote(schema, "'")} and t.type in ('table', 'virtual') and t.name not like 'sqlite\\_%' escape '\\'`
-  const keys = await reader.query(
-    `select t.name, case when count(c.name) = 1 and lower(c.type) = 'integer' and not t.wr then c.name end as key,
-       json_group_array(c.name) filter (where c.pk) as columns
-     ${from} left join pragma_table_info(t.name, t.schema) c on c.pk > 0 ${where} group by t.name`,
-  )
-  const references = await reader.query(
-    `select t.name, f."from" as child, lower(f."table") as parent ${from}, pragma_foreign_key_list(t.name, t.schema) f ${where}`,
-  )
+  const keys = yield `select t.name, case when count(c.name) = 1 and lower(c.type) = 'integer' and not t.wr then c.name end as key,
+       json_group_array(c.name) filter (where c.pk) as columns,
+       (select json_group_array(name) from pragma_table_xinfo(t.name, t.schema) where hidden <> 1) as names
+     ${from} left join pragma_table_info(t.name, t.schema) c on c.pk > 0 ${where} group by t.name`
+  const references =
+    yield `select t.name, f."from" as child, lower(f."table") as parent ${from}, pragma_foreign_key_list(t.name, t.schema) f ${where}`
   const tables = new Map<string, EmbeddedTable>()
-  for (const { name, key, columns } of keys) {
-    const rows = await reader.query(`select * from ${quote(schema, '"')}.${quote(String(name), '"')}`)
+  for (const { name, key, columns, names } of keys) {
+    // Clients round or refuse an integer beyond 2^53.
+    const values = (JSON.parse(String(names)) as string[])
+      .map((column) => quote(column, '"'))
+      .map(
+        (column) =>
+          `iif(typeof(${column}) = 'integer' and abs(${column} + 0.0) > ${Number.MAX_SAFE_INTEGER}, ${column} || '', ${column}) as ${column}`,
+      )
+    const rows = yield `select ${values} from ${quote(schema, '"')}.${quote(String(name), '"')}`
     const parents = references.flatMap((one) => (one['name'] === name ? [[String(one['child']), String(one['parent'])] as const] : []))
     tables.set(String(name).toLowerCase(), {
       rows: rows.map((row) => mapColumns(row, encodeBlob)),

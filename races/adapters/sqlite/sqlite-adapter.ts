@@ -3,17 +3,24 @@ import { ChangedTables } from './changed-tables.ts'
 import { adaptLibsql } from './libsql.ts'
 import { adaptSqlite3 } from './node-sqlite3.ts'
 import { PgliteSession } from './pglite.ts'
+import { adaptSynchronousClients } from './synchronous-clients.ts'
 
 /** Adapts the embedded databases. Their clients share one snapshot, since they can use the same file. */
 export function sqliteAdapter(environment: AdapterEnvironment): AdapterSession {
   const tables = new ChangedTables()
   const pglite = new PgliteSession(environment, tables)
-  const clients = [adaptSqlite3(environment, tables), adaptLibsql(environment, tables), pglite]
+  const clients: AdapterSession[] = [
+    adaptSqlite3(environment, tables),
+    adaptLibsql(environment, tables),
+    adaptSynchronousClients(environment, tables),
+    pglite,
+  ]
   return {
     beginRun: async (run, ids) => {
       tables.beginRun()
-      await pglite.beginRun(run, ids)
+      await Promise.all(clients.map((client) => client.beginRun?.(run, ids)))
     },
+    restore: async () => void (await Promise.all(clients.map((client) => client.restore?.()))),
     endAttempt: async (call) => void (await Promise.all(clients.map((client) => client.endAttempt?.(call)))),
     endRun: async (run) => void (await Promise.all(clients.map((client) => client.endRun?.(run)))),
     snapshot: (run) => tables.snapshot(run),

@@ -1,0 +1,65 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import Libsql from 'libsql'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { checkRaces, controlled } from '../../../api/races.ts'
+import { raceOf } from '../../testing/outcomes.ts'
+
+type Client = new (file: string) => Libsql.Database
+
+const builtin = process.getBuiltinModule('node:sqlite') as { DatabaseSync: Client } | undefined
+const clients: Record<string, Client> = { libsql: Libsql, ...(builtin && { 'node:sqlite': builtin.DatabaseSync }) }
+const fetchRate = controlled(async () => {}, 'fetchRate')
+
+describe.each(Object.entries(clients))('the tables of %s', (_, Client) => {
+  const reset = (db: Libsql.Database, cents = 0n): void =>
+    void db.exec(`pragma synchronous = off; create table if not exists wallets (cents int); delete from wallets; insert into wallets values (${cents});
+      create table if not exists entries (id integer primary key, who text); delete from entries`)
+  const prepareWrite = (db: Libsql.Database) => db.prepare('update wallets set cents = cast(? as int) + 1')
+  const twice = (call: (who: string) => Promise<void>) => ({ ann: () => call('ann'), bob: () => call('bob') })
+
+  async function deposit(db: Libsql.Database, write = prepareWrite(db)): Promise<void> {
+    const [{ cents }] = db.prepare("select cents || '' as cents from wallets").all() as [{ cents: string }]
+    await fetchRate()
+    write.run(cents)
+  }
+
+  it.each([0n, 5000000000000000000n])('show a lost update of the balance %s', async (cents) => {
+    const db = new Client(':memory:')
+    const { message } = await raceOf(checkRaces({ setup: () => reset(db, cents), calls: twice(() => deposit(db)) }))
+    expect(message).toMatch(new RegExp(`this schedule: table wallets = .*\\b${cents + 1n}\\b`))
+  })
+
+  it('let atomic statements pass, whichever call gets the first row ID', async () => {
+    const db = new Client(':memory:')
+    async function call(who: string): Promise<void> {
+      db.prepare('insert into entries (who) values (?)').run(who)
+      await fetchRate()
+      db.exec('update wallets set cents = cents + 1')
+    }
+    expect(await checkRaces({ setup: () => reset(db), calls: twice(call) })).toMatchObject({ exhausted: true, warnings: [] })
+  })
+
+  it('are compared if each call opens and closes the file', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'counterpoint-sqlite-'))
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+    async function use(body: (db: Libsql.Database) => unknown): Promise<void> {
+      const db = new Client(join(folder, 'wallets.db'))
+      db.exec('pragma synchronous = off')
+      await body(db)
+      db.close()
+    }
+    expect((await raceOf(checkRaces({ setup: () => use(reset), calls: twice(() => use(deposit)) }))).message).toContain('table wallets')
+  })
+
+  it('are compared if the statement was prepared before the search, unless the search never sees its connection', async () => {
+    const db = new Client(':memory:')
+    reset(db)
+    const write = prepareWrite(db)
+    await raceOf(checkRaces({ setup: () => reset(db), calls: twice(() => deposit(db, write)) }))
+    const other = prepareWrite(db)
+    const calls = twice(() => fetchRate().then(() => void other.run('1')))
+    await expect(checkRaces({ setup: () => {}, calls })).rejects.toThrow('prepared before the search')
+  })
+})

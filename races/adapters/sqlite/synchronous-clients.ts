@@ -1,0 +1,141 @@
+/**
+ * Makes the tables of node:sqlite, better-sqlite3 and libsql part of the outcome. Their statements are synchronous, so no other call can
+ * run before one returns, and they are not steps.
+ */
+import { memoize } from '../../../core/collections.ts'
+import { getOrMake } from '../../../core/get-or-make.ts'
+import { currentCall, rawContext, runOutside } from '../../scheduler/context.ts'
+import type { Run } from '../../scheduler/run.ts'
+import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
+import type { ChangedTables, SqliteRow, SyncSqliteConnection } from './changed-tables.ts'
+import { isQuery, parseSqlite, preparedEarlier } from './statements.ts'
+
+interface Database {
+  /** Whether the connection is open, or in node:sqlite a method. */
+  readonly open: unknown
+  readonly isOpen?: boolean
+  prepare(sql: string): { all(): SqliteRow[] }
+  close(): void
+  createTagStore?(): object
+}
+
+/** A prepared statement, or a tag store of node:sqlite. Each client reveals other members, and libsql none. */
+interface Statement {
+  readonly source?: string
+  readonly sourceSQL?: string
+  readonly database?: Database
+  readonly db?: Database
+}
+
+type DatabaseClass = (new (file: string) => Database) & { readonly prototype: object }
+type Methods<This> = Record<string, (this: This, ...args: unknown[]) => unknown>
+
+export function adaptSynchronousClients({ patches, onModule }: AdapterEnvironment, tables: ChangedTables): AdapterSession {
+  const parse = memoize(parseSqlite)
+  const connections = new WeakMap<Database, SyncSqliteConnection>()
+  /** The connection and the text of each statement, as far as the search has seen them. */
+  const origins = new WeakMap<Statement, { readonly connection: SyncSqliteConnection; readonly sql: string | undefined }>()
+  /** The connections that `setup` or the calls have used in this run. */
+  const used = new Set<SyncSqliteConnection>()
+  let isCompared = false
+  let hasPatchedBuiltin = false
+
+  function patchClient(Client: DatabaseClass): void {
+    const findConnection = (database: Database): SyncSqliteConnection => {
+      const connection = getOrMake(connections, database, () => createConnection(Client, database))
+      if (rawContext() !== undefined) used.add(connection)
+      return connection
+    }
+    const probe = new Client(':memory:')
+    const statements = [probe.prepare('select 1'), probe.createTagStore?.() ?? []].flat()
+    probe.close()
+    patches.replace(Client.prototype as Methods<Database>, 'prepare', (original) => {
+      return function prepare(...args) {
+        const statement = original?.apply(this, args) as Statement
+        origins.set(statement, { connection: findConnection(this), sql: String(args[0]) })
+        return statement
+      }
+    })
+    patches.replace(Client.prototype as Methods<Database>, 'exec', (original) => {
+      return function exec(...args) {
+        return perform(findConnection(this), String(args[0]), () => original?.apply(this, args))
+      }
+    })
+    for (const prototype of statements.map((statement): Methods<Statement> => Object.getPrototypeOf(statement)))
+      for (const name of ['run', 'get', 'all', 'iterate'].filter((one) => one in prototype))
+        patches.replace(prototype, name, (original) => {
+          return function method(...args) {
+            const send = (): unknown => original?.apply(this, args)
+            const [origin, database] = [origins.get(this), this.database ?? this.db]
+            const sql = this.db === undefined ? (origin?.sql ?? this.source ?? this.sourceSQL) : (args[0] as string[]).join('?')
+            return perform(origin?.connection ?? (database && findConnection(database)), sql, send, this)
+          }
+        })
+  }
+
+  /** Calls `send`, after reading the tables that its statement can change. */
+  function perform(
+    connection: SyncSqliteConnection | undefined,
+    text: string | undefined,
+    send: () => unknown,
+    statement?: Statement,
+  ): unknown {
+    const run = isCompared ? currentCall()?.run : undefined
+    if (run === undefined) return send()
+    const sql = text === undefined ? undefined : parse(text)
+    if (sql !== undefined && isQuery(sql)) return send()
+    const candidates = (connection === undefined ? [...used] : [connection]).filter((one) => one.isOpen())
+    for (const candidate of candidates) tables.prepareSync(run, candidate, sql)
+    return connection !== undefined || sql?.changesRows === false ? send() : findOrigin(run, statement as Statement, candidates, send)
+  }
+
+  /** Calls `send` for a statement that was prepared before the search. Its connection is the one whose count of changes then rises. */
+  function findOrigin(run: Run, statement: Statement, candidates: readonly SyncSqliteConnection[], send: () => unknown): unknown {
+    const countChanges = (one: SyncSqliteConnection): unknown => one.querySync('select total_changes() as count')[0]?.['count']
+    const before = candidates.map(countChanges)
+    const result = send()
+    const connection = candidates.find((one, i) => countChanges(one) !== before[i])
+    // With RETURNING, the result consists of the changed rows.
+    const hasChanged = Object(result).changes ?? (statement.sourceSQL !== undefined && [result ?? []].flat().length)
+    if (connection !== undefined) origins.set(statement, { connection, sql: undefined })
+    else if (hasChanged) run.addUnseen(preparedEarlier)
+    return result
+  }
+
+  /** Patches node:sqlite once the application has loaded it. Loading it prints a warning in some versions of Node. */
+  function patchBuiltin(): void {
+    if (hasPatchedBuiltin || !Reflect.get(process, 'moduleLoadList')?.includes('NativeModule sqlite')) return
+    hasPatchedBuiltin = true
+    patchClient((process.getBuiltinModule('node:sqlite') as { DatabaseSync: DatabaseClass }).DatabaseSync)
+  }
+
+  for (const name of ['better-sqlite3', 'libsql'])
+    onModule<DatabaseClass>(name, (Client) => {
+      try {
+        patchClient(Client)
+      } catch {
+        // better-sqlite3 loads its addon for the first connection. The application cannot be using a copy whose addon is missing.
+      }
+    })
+  patchBuiltin()
+  return {
+    restore: async () => used.clear(),
+    beginRun: async (_, ids) => {
+      isCompared = ids !== undefined
+      patchBuiltin()
+    },
+  }
+}
+
+function createConnection(Client: DatabaseClass, database: Database): SyncSqliteConnection {
+  const querySync = (sql: string): SqliteRow[] => runOutside(() => database.prepare(sql).all())
+  return {
+    querySync,
+    query: async (sql) => querySync(sql),
+    isOpen: () => database.isOpen ?? database.open !== false,
+    reopen: (file, use) => {
+      const other = new Client(file)
+      return use(createConnection(Client, other)).finally(() => other.close())
+    },
+  }
+}
