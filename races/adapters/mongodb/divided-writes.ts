@@ -8,8 +8,18 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import type { StepResult } from '../../scheduler/types.ts'
-import { copyEnvelope, describeReply, formatCommand, omitDriverFields, parseCommand } from './commands.ts'
-import { decodeMessage, encodeMessage, expectsReply, type MongoDocument, pick, pickAll, replaceBody, runCommand } from './messages.ts'
+import { copyEnvelope, describeReply, findError, formatCommand, omitDriverFields, parseCommand } from './commands.ts'
+import {
+  decodeMessage,
+  encodeMessage,
+  expectsReply,
+  loadBson,
+  type MongoDocument,
+  pick,
+  pickAll,
+  replaceBody,
+  runCommand,
+} from './messages.ts'
 import type { MongoRequest } from './transactions.ts'
 
 export interface WriteSteps {
@@ -26,7 +36,7 @@ const maxParts = 3
 /** The limits for the length of a message that is encoded again, and for the output of a pipeline. */
 const maxMessageLength = 1_000_000
 const maxOutputDocuments = 1000
-const namespaceNotFoundCode = 26
+const duplicateKeyCode = 11000
 
 /** Performs a command in one or more steps, and resolves to its reply. */
 export async function performInSteps(request: MongoRequest, steps: WriteSteps): Promise<Buffer> {
@@ -88,16 +98,19 @@ class DividedWrite {
   async performStatement(message: Buffer): Promise<Buffer> {
     const body = decodeMessage(message, true)
     const [update] = pickAll(body, 'updates')
-    const { upsert, collation, q, query = q ?? {} } = update ?? body
+    const { upsert, multi, collation, q, query = q ?? {} } = update ?? body
     const { collection } = this.#request.command
-    const isMissing = async (): Promise<boolean> =>
-      (await this.#read({ find: collection, filter: query, collation, let: body['let'], limit: 1, singleBatch: true }))?.length === 0
-    if (!upsert || !(await isMissing()) || (await this.#hasUniqueIndex(query as MongoDocument))) return this.#steps.perform(message)
+    const search = { find: collection, filter: query, collation, let: body['let'], limit: 1, singleBatch: true }
+    const isMissing = async (): Promise<boolean> => (await this.#read(search))?.length === 0
+    if (!upsert || !(await isMissing())) return this.#steps.perform(message)
     await this.#steps.pause({ result: 'no match', isEmpty: true }, `inserts into ${collection}, since its upsert found no match`)
     if (await isMissing()) return this.#steps.perform(message)
     // This filter selects nothing, and gives the new document the same fields.
     const filter = { $and: [query, { _id: { $exists: false } }] }
-    return this.#steps.perform(replaceBody(message, { ...body, ...(update ? { updates: [{ ...update, q: filter }] } : { query: filter }) }))
+    const reply = await this.#steps.perform(
+      replaceBody(message, { ...body, ...(update ? { updates: [{ ...update, q: filter }] } : { query: filter }) }),
+    )
+    return !multi && (await this.#isRetried(search, findError(decodeMessage(reply)))) ? this.#steps.perform(message) : reply
   }
 
   /** Performs an `aggregate` that ends with `$merge` or `$out`. */
@@ -128,31 +141,28 @@ class DividedWrite {
   }
 
   /**
-   * Returns whether a filter consists of equalities on exactly the fields of a unique index. The server then repeats an upsert that loses
-   * the race to insert, which makes it atomic.
+   * Returns whether the server repeats an upsert of one document whose insertion has failed with this error. It does if the filter consists
+   * of equalities on exactly the fields of the violated index, and states that index's collation. The collection's default collation does not count.
+   * @param search the `find` command for the upsert's filter
    */
-  async #hasUniqueIndex(filter: MongoDocument): Promise<boolean> {
+  async #isRetried(search: MongoDocument, error: MongoDocument | undefined): Promise<boolean> {
+    const fields = listEqualities(search['filter'] as MongoDocument).sort()
+    if (error?.['code'] !== duplicateKeyCode || !isDeepStrictEqual(Object.keys(error['keyPattern'] ?? {}).sort(), fields)) return false
+    if (search['collation'] === undefined) return error['collation'] === undefined
+    // The plan has the collation with all its options.
     const { wire, command } = this.#request
-    const fields = listEqualities(filter).sort()
-    const reply = await runCommand(wire, { listIndexes: command.collection, ...copyEnvelope(command) })
-    if (reply['ok'] === 0 && reply['code'] !== namespaceNotFoundCode) {
-      this.#steps.reportUndivided(`upserts into ${command.collection}, whose indexes cannot be listed`)
-      return true
-    }
-    const indexes = [{ unique: true, key: { _id: 1 } }, ...pickAll(reply, 'cursor', 'firstBatch')].filter(
-      ({ unique, key }) => unique && isDeepStrictEqual(Object.keys(key as MongoDocument).sort(), fields),
-    )
-    if (indexes.length > 0 && indexes.every((index) => 'partialFilterExpression' in index))
-      this.#steps.reportUndivided(`upserts into ${command.collection}, which its partial index may not cover`)
-    return indexes.length > 0
+    const plan = pick(await runCommand(wire, { explain: search, verbosity: 'queryPlanner', ...copyEnvelope(command) }), 'queryPlanner')
+    return isDeepStrictEqual(pick(plan, 'collation') ?? pick(plan, 'winningPlan', 'shards', '0', 'collation'), error['collation'])
   }
 }
 
-/** Returns the fields that a filter compares for equality, and an empty string for each other condition. */
+/** Returns the fields that a filter compares for equality, as with `$in` of one value, and an empty string for each other condition. */
 function listEqualities(filter: MongoDocument): string[] {
   return Object.entries(filter).flatMap(([field, value]) => {
     if (field === '$and') return pickAll(filter, field).flatMap(listEqualities)
-    return [field, ...Object.keys(value ?? {})].some((name) => name.startsWith('$') && name !== '$eq') ? [''] : [field]
+    const isEquality = (name: string): boolean =>
+      !name.startsWith('$') || name === '$eq' || (name === '$in' && pickAll(value, name).length === 1)
+    return [field, ...Object.keys(value ?? {})].every(isEquality) && !(value instanceof loadBson().BSONRegExp) ? field : ''
   })
 }
 
