@@ -20,7 +20,7 @@ it.each<[string, string[], (stream: WriteStream) => unknown]>([
     await write(stream)
     await controlled(async () => {})()
   }
-  const result = await checkRaces({ setup: () => {}, calls: { call, other: () => {} }, check: () => true })
+  const result = await checkRaces({ setup: () => {}, calls: { call, other: () => {} }, check: () => true, accept: ['not-reordered'] })
   expect(result).toMatchObject({ uncontrolled, exhausted: uncontrolled.length === 0 })
 })
 
@@ -29,7 +29,7 @@ it.each<[string, string[], (stream: WriteStream) => unknown]>([
   ['app.log', [], (stream) => stream.write('line')],
   ['log.txt', [], (stream) => stream.write('line')],
   ['console.txt', [], (stream) => new Console(stream).log('line')],
-])('warns about a stream to %s that was opened before setup only if it may hold data', async (name, warnings, write) => {
+])('has a gap for a stream to %s that was opened before setup only if it may hold data', async (name, causes, write) => {
   const directory = mkdtempSync(join(tmpdir(), 'counterpoint-streams-'))
   const stream = createWriteStream(join(directory, name))
   onTestFinished(async () => {
@@ -41,6 +41,6 @@ it.each<[string, string[], (stream: WriteStream) => unknown]>([
     write(stream)
     return controlled(() => ++app.count)()
   }
-  const result = await checkRaces({ setup: () => ({ count: 0 }), calls: { a: call, b: call } })
-  expect(result).toMatchObject({ warnings, exhausted: warnings.length === 0 })
+  const result = await checkRaces({ setup: () => ({ count: 0 }), calls: { a: call, b: call }, accept: ['not-compared'] })
+  expect(result).toMatchObject({ gaps: causes.map((cause) => ({ cause })), exhausted: causes.length === 0 })
 })

@@ -100,7 +100,7 @@ it('names the requests of a mock as uncontrolled if it emits their events itself
     await once(request, 'socket')
     await markPaid()
   }
-  const result = await checkRaces({ ...twice(pay), observe: () => isPaid })
+  const result = await checkRaces({ ...twice(pay), observe: () => isPaid, accept: ['not-reordered'] })
   expect(result).toMatchObject({ exhausted: false, uncontrolled: ['HTTP requests that a mock of node:http answers'] })
 })
 

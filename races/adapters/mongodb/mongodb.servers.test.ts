@@ -1,6 +1,6 @@
 import { type ClientSession, type Collection, MongoClient, type MongoClientOptions } from 'mongodb'
 import mongoose from 'mongoose'
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { checkRaces } from '../../../api/races.ts'
 import type { RaceFaults } from '../../scheduler/faults.ts'
 import { mongodbSkipNote, startTestMongodb } from '../../testing/mongodb.ts'
@@ -98,7 +98,8 @@ describe.skipIf(mongodbSkipNote !== '')(`races in MongoDB${mongodbSkipNote}`, ()
   it('names a write of several documents as uncontrolled if another call could get between them', async () => {
     const insert = (owners: string[]) => async () => void (await wallets.insertMany(owners.map((owner) => ({ owner }))))
     const updateAll = async () => void (await wallets.updateMany({}, { $inc: { credits: 1 } }))
-    const searchWith = (a: () => Promise<unknown>, b: () => Promise<unknown>) => checkRaces({ setup, calls: { a, b }, separate: true })
+    const searchWith = (a: () => Promise<unknown>, b: () => Promise<unknown>) =>
+      checkRaces({ setup, calls: { a, b }, separate: true, accept: ['not-reordered'] })
     const undivided = (name: string) => ({ exhausted: false, uncontrolled: [`the parts of a MongoDB ${name} of several documents`] })
     expect(await searchWith(insert(['bob', 'eve']), () => wallets.countDocuments())).toMatchObject(undivided('insert'))
     expect(await searchWith(insert(['bob']), updateAll)).toMatchObject(undivided('update'))
@@ -106,8 +107,7 @@ describe.skipIf(mongodbSkipNote !== '')(`races in MongoDB${mongodbSkipNote}`, ()
     expect(await search(updateAll)).toMatchObject(passed)
   })
 
-  it('warns that writes could get between the documents of a scan', async () => {
-    const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
+  it('lists as untested that writes could get between the documents of a scan', async () => {
     const reset = () =>
       wallets.deleteMany().then(() =>
         wallets.insertMany([
@@ -119,19 +119,17 @@ describe.skipIf(mongodbSkipNote !== '')(`races in MongoDB${mongodbSkipNote}`, ()
       await wallets.updateOne({ _id: 2 as never }, { $inc: { credits: -1 } }, options)
       await increment(options)
     })
-    async function warns(read: () => Promise<unknown>): Promise<boolean> {
-      warn.mockClear()
-      await checkRaces({ setup: reset, calls: { transfer, read: async () => void (await read()) }, separate: true })
-      return warn.mock.calls.join().includes('A MongoDB query ran as one step')
+    async function isListed(read: () => Promise<unknown>): Promise<boolean> {
+      const { untested } = await checkRaces({ setup: reset, calls: { transfer, read: async () => void (await read()) }, separate: true })
+      return untested.join().includes('A MongoDB query ran as one step')
     }
-    expect(await warns(() => wallets.find().toArray())).toBe(true)
-    expect(await warns(() => wallets.countDocuments({ credits: 1 }))).toBe(true)
+    expect(await isListed(() => wallets.find().toArray())).toBe(true)
+    expect(await isListed(() => wallets.countDocuments({ credits: 1 }))).toBe(true)
     const view = await client.db().createCollection('funds', { viewOn: 'wallets', pipeline: [] })
-    expect(await warns(() => view.find().toArray())).toBe(true)
-    expect(await warns(() => wallets.findOne(ann))).toBe(false)
-    expect(await warns(() => wallets.find({ _id: 2 as never }).toArray())).toBe(false)
-    expect(await warns(transact(async (options) => void (await wallets.find({}, options).toArray())))).toBe(false)
-    warn.mockRestore()
+    expect(await isListed(() => view.find().toArray())).toBe(true)
+    expect(await isListed(() => wallets.findOne(ann))).toBe(false)
+    expect(await isListed(() => wallets.find({ _id: 2 as never }).toArray())).toBe(false)
+    expect(await isListed(transact(async (options) => void (await wallets.find({}, options).toArray())))).toBe(false)
   })
 
   it.each([{ $merge: 'totals' }, { $out: 'totals' }])('finds a stale total that %j writes', async (stage) => {
@@ -292,6 +290,8 @@ describe.skipIf(mongodbSkipNote !== '')(`races in MongoDB${mongodbSkipNote}`, ()
       await compressed.findOne()
       await increment()
     }
-    expect((await checkRaces({ setup, calls: { watch } })).uncontrolled.join()).toMatch(/change stream.*compressed/)
+    expect((await checkRaces({ setup, calls: { watch }, accept: ['not-reordered'] })).uncontrolled.join()).toMatch(
+      /change stream.*compressed/,
+    )
   })
 })

@@ -1,5 +1,6 @@
 /** Performs the commands of one of the application's connections, as operations of a run or directly. */
 
+import { createGap } from '../../../core/gaps.ts'
 import type { SearchCancellation } from '../../scheduler/cancellation.ts'
 import { createEndedError } from '../../scheduler/fence.ts'
 import { everything, type Footprint } from '../../scheduler/footprint.ts'
@@ -251,11 +252,7 @@ export class ScheduledRedisConnection {
     )
     if (!requests.every(isReadOnlyCommand)) await blocked.retry()
 
-    if (opaque !== undefined && !String(replies.at(-1)).includes('NOSCRIPT')) {
-      run.addUncontrolled(`the expiry of keys in Redis ${opaque.name.toUpperCase()}`)
-      if (opaque.name.startsWith('evalsha'))
-        run.addNote('A Redis script ran with the real clock, because it was loaded before the search began; load it in setup.')
-    }
+    if (opaque !== undefined && !String(replies.at(-1)).includes('NOSCRIPT')) recordRealClock(run, opaque)
     for (const { name } of requests.filter(changesAllKeys)) run.addUnseen(`the keys that only Redis ${name.toUpperCase()} has changed`)
     return replies
   }
@@ -286,9 +283,25 @@ export class ScheduledRedisConnection {
   }
 }
 
-/** Records the commands that use an idle time as uncontrolled, because a virtual wait does not add to it. */
+/** Records a gap for each command that uses an idle time, because neither a virtual wait nor a pause adds to it. */
 export function recordIdleTimes(run: Run, commands: readonly Omit<RedisRequest, 'keys'>[]): void {
-  for (const { name } of commands.filter(usesIdleTime)) run.addUncontrolled(`the idle times in Redis ${name.toUpperCase()}`)
+  for (const { name } of commands.filter(usesIdleTime)) {
+    const cause = `Redis measures the idle times in ${name.toUpperCase()} by the real clock, so nothing became idle while the calls waited.`
+    run.addGap(createGap('real-clock', { cause, remedy: 'Use a minimum idle time of 0 in the test.' }))
+  }
+}
+
+/**
+ * Records a command that has run with the real clock. The keys that it names get virtual times to live afterwards, so the two clocks differ
+ * for it only after a wait. The fields of a hash never get one.
+ */
+function recordRealClock(run: Run, { name }: RedisRequest): void {
+  const isPreloaded = name.startsWith('evalsha')
+  const subject = isPreloaded ? 'A Redis script that was loaded before the search' : `Redis ${name.toUpperCase()}`
+  const remedy = isPreloaded ? 'Load it in setup.' : 'Test with commands that set the time to live of a whole key.'
+  if (name.startsWith('h') || run.trace.some(({ kind, call }) => kind === 'timer' && call >= 0))
+    run.addGap(createGap('real-clock', { cause: `${subject} uses the real clock, which does not advance while the calls wait.`, remedy }))
+  else run.addAssumption(`${subject} ran with the real clock.${isPreloaded ? ` ${remedy}` : ''}`)
 }
 
 /** Adds the virtual timer of a blocking command. */

@@ -322,21 +322,26 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
     expect([await other.ping(), await redis.ping()]).toEqual(['PONG', 'PONG'])
   })
 
-  it('names pub/sub and a script from before the search as uncontrolled', async () => {
+  it('names pub/sub as uncontrolled', async () => {
     const subscriber = connect()
-    const sha = String(await redis.script('LOAD', "return redis.call('set', KEYS[1], 1, 'ex', 100)"))
     async function echo(): Promise<unknown> {
       await subscriber.subscribe('news')
       const message = new Promise((resolve) => subscriber.once('message', (_, text) => resolve(text)))
       await redis.publish('news', 'hello')
-      await redis.evalsha(sha, 1, 'k')
       return message
     }
-    const { exhausted, uncontrolled, notes } = await checkRaces({ setup: flush, calls: { echo } })
+    const result = await checkRaces({ setup: flush, calls: { echo }, accept: ['not-reordered'] })
     await subscriber.unsubscribe()
-    expect(exhausted).toBe(false)
-    expect(uncontrolled.join()).toMatch(/pub\/sub.*EVALSHA/)
-    expect(notes.join()).toContain('load it in setup')
+    expect(result).toMatchObject({ exhausted: false, uncontrolled: ['Redis pub/sub messages'] })
+  })
+
+  it('has a gap for a script from before the search only if it runs after a wait', async () => {
+    const sha = String(await redis.script('LOAD', "return redis.call('set', KEYS[1], 1, 'ex', 100)"))
+    const call = () => redis.evalsha(sha, 1, 'k')
+    expect((await checkRaces({ setup: flush, calls: { call } })).untested.join()).toContain('ran with the real clock. Load it in setup.')
+    await expect(checkRaces({ setup: flush, calls: { call: () => sleep(500).then(call) } })).rejects.toThrow(
+      /real-clock.*Load it in setup/s,
+    )
   })
 
   it.each([
@@ -366,9 +371,7 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
       await redis.xreadgroup('GROUP', 'workers', 'crashed', 'STREAMS', 'jobs', '>')
     }
 
-    it('make a pass warn if they keep consumers from reclaiming an entry after a virtual wait', async () => {
-      const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
-      onTestFinished(() => warn.mockRestore())
+    it('are a gap if they keep consumers from reclaiming an entry after a virtual wait', async () => {
       function search(minIdleMs: number) {
         async function reclaim(): Promise<number> {
           await sleep(3_600_000)
@@ -380,8 +383,7 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
         return checkRaces({ setup, calls, check: async (_, { a, b }) => Number(await redis.get('n')) === Number(a) + Number(b) })
       }
       await expect(search(0)).rejects.toThrow('XAUTOCLAIM')
-      expect(await search(1_800_000)).toMatchObject({ exhausted: false, uncontrolled: ['the idle times in Redis XAUTOCLAIM'] })
-      expect(warn).toHaveBeenCalledWith(expect.stringContaining('the idle times in Redis XAUTOCLAIM'))
+      await expect(search(1_800_000)).rejects.toThrow(/real-clock.*idle times in XAUTOCLAIM/s)
     })
 
     it.each([
@@ -401,7 +403,7 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
       ['XINFO GROUPS jobs', false],
       ['OBJECT IDLETIME jobs', true],
       ['OBJECT ENCODING jobs', false],
-    ])('are uncontrolled in %s, also in a transaction or script: %s', async (command, isUncontrolled) => {
+    ])('are a gap in %s, also in a transaction or script: %s', async (command, isGap) => {
       const [name = '', ...args] = command.split(' ')
       const senders = [
         () => redis.call(name, ...args),
@@ -410,8 +412,8 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
       ]
       for (const send of senders) {
         // Older servers refuse the option CLAIM.
-        const { uncontrolled } = await checkRaces({ setup, calls: { a: () => send().catch(() => {}) }, check: () => true })
-        expect(uncontrolled).toEqual(isUncontrolled ? [`the idle times in Redis ${name}`] : [])
+        const { gaps } = await checkRaces({ setup, calls: { a: () => send().catch(() => {}) }, check: () => true, accept: ['real-clock'] })
+        expect(gaps).toMatchObject(isGap ? [{ cause: expect.stringContaining(`idle times in ${name}`) }] : [])
       }
     })
   })

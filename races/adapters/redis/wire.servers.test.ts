@@ -174,7 +174,12 @@ describe.skipIf(redisSkipNote !== '').each([2, 3] as const)(`races in node-redis
   it('names pub/sub as uncontrolled', async () => {
     const subscriber = await create().connect()
     const echo = () => new Promise((resolve) => subscriber.subscribe('news', resolve).then(() => redis.publish('news', 'hello')))
-    const { uncontrolled } = await checkRaces({ setup, calls: { echo }, teardown: () => subscriber.unsubscribe() })
+    const { uncontrolled } = await checkRaces({
+      setup,
+      calls: { echo },
+      teardown: () => subscriber.unsubscribe(),
+      accept: ['not-reordered'],
+    })
     subscriber.destroy()
     expect(uncontrolled).toEqual(['Redis pub/sub messages'])
   })

@@ -288,8 +288,7 @@ for (const { name, skipNote, start, connect, serial } of clients)
 
     it('does not blame the calls if setup leaves a column that they overwrite', async () => {
       const set = (n: number) => async () => void (await query(`update stock set n = ${n} where item = 2`))
-      const { warnings } = await checkRaces({ setup: () => {}, calls: { a: set(1), b: set(2) } })
-      expect(warnings.join()).toContain('not reset by setup')
+      await expect(checkRaces({ setup: () => {}, calls: { a: set(1), b: set(2) } })).rejects.toThrow(/inconclusive.*not reset by setup/s)
     })
 
     it('tells a race from its fix while a table grows beyond 1,000 rows', async () => {
@@ -310,8 +309,8 @@ for (const { name, skipNote, start, connect, serial } of clients)
       it('says so in a pass, a race and an error', async () => {
         const send = await begin()
         const setup = () => resetStock(send)
-        expect((await checkRaces({ setup, calls: twice(() => add(1, send)) })).warnings.join()).toMatch(sharedTransaction)
-        expect((await raceOf(checkRaces({ setup, calls: twice(() => addRacily(1, send)) }))).message).toMatch(sharedTransaction)
+        await expect(checkRaces({ setup, calls: twice(() => add(1, send)) })).rejects.toThrow(/one-connection.*share a transaction/s)
+        await expect(checkRaces({ setup, calls: twice(() => addRacily(1, send)) })).rejects.toThrow(sharedTransaction)
         await expect(checkRaces({ setup, calls: twice(() => send('insert into stock values (1, 1, 0)')) })).rejects.toThrow(
           sharedTransaction,
         )
@@ -348,13 +347,13 @@ for (const { name, skipNote, start, connect, serial } of clients)
     it('says that the calls shared a transaction of the test, although the first has committed it', async () => {
       const call = () => add(1).then(async () => void (await query('commit')))
       await query('begin')
-      expect((await checkRaces({ setup: () => resetStock(), calls: twice(call) })).warnings.join()).toMatch(sharedTransaction)
+      await expect(checkRaces({ setup: () => resetStock(), calls: twice(call) })).rejects.toThrow(sharedTransaction)
     })
 
     it('says in a search of operations that they share a transaction of the test', async () => {
       const setup = () => query('begin').then(() => resetStock())
       const search = checkRaces({ setup, teardown: () => query('rollback'), operations: { add: () => addRacily(1) } })
-      expect((await raceOf(search)).message).toMatch(sharedTransaction)
+      await expect(search).rejects.toThrow(sharedTransaction)
     })
 
     it('does not mention a transaction of the test if a call has begun the one that another joins', async () => {
@@ -378,10 +377,9 @@ for (const { name, skipNote, start, connect, serial } of clients)
         return { setup, recover: addUsers }
       }
 
-      it.each([3, 4, 7])('passes with a warning, and still finds a race, if it does so in one of %i runs', async (period) => {
+      it.each([3, 4, 7])('is inconclusive, and still finds a race, if it does so in one of %i runs', async (period) => {
         const options = await disturb((run) => Number(run % period === 0))
-        const { exhausted, warnings } = await checkRaces({ ...options, calls: twice(spend) })
-        expect([exhausted, warnings.join()]).toEqual([false, expect.stringContaining('parallel test')])
+        await expect(checkRaces({ ...options, calls: twice(spend) })).rejects.toThrow(/inconclusive.*parallel test/s)
         expect((await raceOf(checkRaces({ ...options, calls: twice(spendRacily) }))).message).toMatch(/this schedule: .*credits: 9/)
       })
 

@@ -1,7 +1,7 @@
 /** Checks that a search sees the writes that its own connection could miss, or says that it does not. */
 import mysql from 'mysql2/promise'
 import pg from 'pg'
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { checkRaces } from '../../../api/races.ts'
 import { addedRemedy } from '../../../servers/testing/added-servers.ts'
 import { testedMysql } from '../../../traces/replay/transactions/testing/databases.ts'
@@ -61,17 +61,22 @@ function increment({ table, connections: [first, second], prelude, ...hooks }: S
     if (prelude !== undefined) await query('commit')
     return 'ok'
   }
-  return checkRaces({ ...hooks, calls: { a: call(first), b: call(second) }, separate: first !== second })
+  return checkRaces({
+    ...hooks,
+    calls: { a: call(first), b: call(second) },
+    separate: first !== second,
+    accept: first === second ? ['one-connection'] : [],
+  })
 }
 
 async function expectToTellFromFix(scenario: Scenario): Promise<void> {
   await expect(increment(scenario, false)).rejects.toThrow('no serial order')
-  expect(await increment(scenario, true)).toMatchObject({ exhausted: true })
+  const isShared = scenario.connections[0] === scenario.connections[1]
+  expect(await increment(scenario, true)).toMatchObject(isShared ? { gaps: [{ name: 'one-connection' }] } : { exhausted: true })
 }
 
 async function expectUnseen(search: ReturnType<typeof checkRaces>, what: string): Promise<void> {
-  const { exhausted, notes } = await search
-  expect([exhausted, notes.join(' ')]).toEqual([false, expect.stringContaining(what)])
+  await expect(search).rejects.toThrow(new RegExp(`not-compared.*${what}`, 's'))
 }
 
 const createCounter = (name: string): string =>
@@ -225,7 +230,7 @@ describe.skipIf(postgresSkipNote !== '')(`hidden writes on PostgreSQL${postgresS
   const runBoth = async (a: string, b: string, setup = 'update counters set n = 0; update accounts set n = 0; delete from journal') => {
     const [first, second] = [await logIn('postgres'), await logIn('postgres')]
     const calls = { a: () => first(a).then(() => 'ok'), b: () => second(b).then(() => 'ok') }
-    return checkRaces({ setup: () => admin(setup), calls, separate: true })
+    return checkRaces({ setup: () => admin(setup), calls, separate: true, accept: ['not-reordered'] })
   }
 
   it.each([
@@ -274,17 +279,16 @@ describe.skipIf(postgresSkipNote !== '')(`hidden writes on PostgreSQL${postgresS
     await expectUnseen(runTwice(sql), what)
   })
 
-  it('warns if it takes a lock within a procedure to keep another call out', async () => {
-    const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
-    onTestFinished(() => warn.mockRestore())
-    await runBoth('call bump_locked()', 'select n from counters')
-    expect(warn).not.toHaveBeenCalled()
-    await runTwice('call bump_locked()')
-    expect(warn).toHaveBeenCalledWith(expect.stringContaining('If the calls lock different rows there'))
+  it('lists as untested that it takes a lock within a procedure to keep another call out', async () => {
+    const assumption = expect.stringContaining('the calls lock the same rows there')
+    expect((await runBoth('call bump_locked()', 'select n from counters')).untested).not.toContainEqual(assumption)
+    expect(await runTwice('call bump(true)')).toMatchObject({ gaps: [], untested: expect.arrayContaining([assumption]) })
   })
 
   it('gives a function in C a commit step', async () => {
-    const { schedules } = await runTwice("select lo_unlink(lo_from_bytea(0, 'a'))")
+    const connect = async (query: Query) => () => query("select lo_unlink(lo_from_bytea(0, 'a'))")
+    const calls = { a: await logIn('postgres').then(connect), b: await logIn('postgres').then(connect) }
+    const { schedules } = await checkRaces({ setup: () => {}, calls, separate: true, accept: ['not-compared'] })
     expect(schedules).toBe(6)
   })
 
@@ -378,7 +382,11 @@ describe.skipIf(mariadbSkipNote !== '')(`hidden writes on MariaDB${mariadbSkipNo
 
   it.each(['call bump()', 'update counters set n = 1; update counters set n = 2'])('names %s as uncontrolled', async (sql) => {
     const query = await server.logIn('root')
-    const { uncontrolled } = await checkRaces({ setup: () => server.admin('update counters set n = 0'), calls: { a: () => query(sql) } })
+    const { uncontrolled } = await checkRaces({
+      setup: () => server.admin('update counters set n = 0'),
+      calls: { a: () => query(sql) },
+      accept: ['not-reordered'],
+    })
     expect(uncontrolled).toEqual([expect.stringContaining(sql)])
   })
 })

@@ -65,8 +65,8 @@ describe.skipIf(mariadbSkipNote !== '')(`the mysql2 adapter${mariadbSkipNote}`, 
     await admin.query(`grant select, execute on ${admin.config.database}.* to caller@127.0.0.1`)
     await admin.query('grant process on *.* to caller@127.0.0.1').finally(() => admin.end())
     const caller = mysql.createPool(server.url.replace('root@', 'caller:secret@'))
-    const result = await checkRaces({ ...twice(() => rows('select bump()', caller)), schedules: 2 }).finally(() => caller.end())
-    expect(result.notes.join()).toContain('whatever function bump writes')
+    const search = checkRaces({ ...twice(() => rows('select bump()', caller)), schedules: 2 }).finally(() => caller.end())
+    await expect(search).rejects.toThrow(/not-compared.*whatever function bump writes/s)
   })
 
   it.each<[string, () => Promise<unknown>]>([
@@ -145,7 +145,12 @@ describe.skipIf(mariadbSkipNote !== '')(`the mysql2 adapter${mariadbSkipNote}`, 
 
   it('names a result stream as uncontrolled', async () => {
     const stream = () => pool.pool.query(read).stream().toArray()
-    const { uncontrolled } = await checkRaces({ setup: reset, calls: { a: stream, b: () => rows(read) }, separate: true })
+    const { uncontrolled } = await checkRaces({
+      setup: reset,
+      calls: { a: stream, b: () => rows(read) },
+      separate: true,
+      accept: ['not-reordered'],
+    })
     expect(uncontrolled).toContain('a MySQL result stream')
   })
 

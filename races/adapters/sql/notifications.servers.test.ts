@@ -32,7 +32,7 @@ describe.skipIf(postgresSkipNote !== '')(`PostgreSQL notifications${postgresSkip
     ['postgres.js', connectPostgresJs],
   ])('through %s', (_, connect) => {
     /** Each call sends the statements if the order is unpaid, and then pays it. */
-    async function search(statements: readonly string[], options: { harmless?: RegExp } = {}) {
+    async function search(statements: readonly string[], options: { harmless?: RegExp; accept?: string[] } = {}) {
       const [a, b] = [await connect(), await connect()]
       const pay = (query: Query) => async () => {
         if ((await query('select 1 from orders where paid')).length > 0) return
@@ -66,7 +66,7 @@ describe.skipIf(postgresSkipNote !== '')(`PostgreSQL notifications${postgresSkip
 
     it('ignores a harmless notification, and names a listener that is older than the search', async () => {
       await (await connect())('listen paid')
-      expect(await search(['notify paid'], { harmless: /^NOTIFY paid/ })).toMatchObject({
+      expect(await search(['notify paid'], { harmless: /^NOTIFY paid/, accept: ['not-reordered'] })).toMatchObject({
         uncontrolled: ['PostgreSQL notifications (LISTEN)'],
       })
     })

@@ -277,7 +277,11 @@ describe.skipIf(postgresSkipNote !== '')(`the pg adapter${postgresSkipNote}`, ()
       await new Promise((resolve) => client.query(new pg.Query(read)).on('end', resolve))
       client.release()
     }
-    const { uncontrolled } = await checkRaces({ setup: reset, calls: { a: stream, b: () => rows('listen jobs') } })
+    const { uncontrolled } = await checkRaces({
+      setup: reset,
+      calls: { a: stream, b: () => rows('listen jobs') },
+      accept: ['not-reordered'],
+    })
     expect(uncontrolled).toEqual(expect.arrayContaining(['a PostgreSQL cursor or stream', 'PostgreSQL notifications (LISTEN)']))
     expect(pg.Client.prototype.query).toBe(query)
   })

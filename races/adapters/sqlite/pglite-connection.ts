@@ -1,5 +1,6 @@
 /** The state of one PGlite database during a search, and the adapter's own queries on it. */
 
+import { createGap } from '../../../core/gaps.ts'
 import { createEndedError } from '../../scheduler/fence.ts'
 import type { OperationControl } from '../../scheduler/operation.ts'
 import type { LockMonitor, Run, RunCall, ServerOperation } from '../../scheduler/run.ts'
@@ -38,6 +39,11 @@ interface OpenTransaction {
   readonly handle: PgliteHandle
   readonly rollBack: () => Promise<unknown>
 }
+
+const queuedGap = createGap('one-connection', {
+  cause: 'A call waited for the transaction of another, since PGlite has one connection, whereas a PostgreSQL server lets them overlap.',
+  remedy: 'If you deploy on a server, run this test on one.',
+})
 
 /** The single connection of a PGlite database, which makes statements wait while another transaction is open. Use it outside any call. */
 export class PgliteConnection implements LockMonitor {
@@ -91,8 +97,10 @@ export class PgliteConnection implements LockMonitor {
   async execute<T>(handle: PgliteHandle, { operation }: OperationControl, perform: () => Promise<T>): Promise<T> {
     const { call } = operation
     const open = this.transaction
-    if (open !== undefined && handle === this.pglite && (open.handle !== handle || open.call !== call))
+    if (open !== undefined && handle === this.pglite && (open.handle !== handle || open.call !== call)) {
+      if (open.call.index !== call.index) call.run.addGap(queuedGap)
       await new Promise<void>((resolve) => this.#waiting.set(operation, resolve))
+    }
     const wasInTransaction = this.isInTransaction()
     try {
       if (call.run.phase !== 'running') throw createEndedError()

@@ -65,9 +65,13 @@ describe('PGlite', () => {
   it.each([
     ['its method', () => db.transaction(sell)],
     ['statements', () => transactByStatements(sell)],
-  ])('keeps transactions by %s apart, rolls them back after a crash, and warns that a server differs', async (_, call) => {
-    await checkRaces({ ...twice(call), faults: { crash: /commit/ } })
-    expect(console.warn).toHaveBeenCalledWith(expect.stringContaining('PGlite runs one transaction or statement at a time'))
+  ])('keeps transactions by %s apart, rolls them back after a crash, and is inconclusive', async (_, call) => {
+    await expect(checkRaces({ ...twice(call), faults: { crash: /commit/ } })).rejects.toThrow(/one-connection.*PGlite/s)
+  })
+
+  it('passes a statement that a server would divide, and lists that as untested', async () => {
+    const { untested } = await checkRaces(twice((buyer) => db.sql`select place(${buyer})`))
+    expect(untested).toContainEqual(expect.stringContaining('PGlite ran one statement or transaction at a time'))
   })
 
   it('reports a transaction that waits for a statement outside it, and leaves the database usable', async () => {
@@ -85,7 +89,7 @@ describe('PGlite', () => {
       await db.exec('update stock set count = 0')
     }
     expect((await raceOf(checkRaces(twice(announce(() => {}))))).message).toContain('effect NOTIFY sent 2 times')
-    await checkRaces(twice(announce((transaction) => transaction.rollback())))
+    await checkRaces({ ...twice(announce((transaction) => transaction.rollback())), accept: ['one-connection'] })
   })
 
   it('schedules the CommonJS copy', async () => {

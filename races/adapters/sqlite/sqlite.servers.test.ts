@@ -150,7 +150,7 @@ describe('@libsql/client', () => {
     expect(message).toContain('SQLITE_BUSY')
   })
 
-  it('is not exhaustive if two clients write to a file without a busy timeout', async () => {
+  it('is inconclusive if two clients write to a file without a busy timeout', async () => {
     const search = (timeout: number) => {
       const file = createFile()
       const [one, other] = [0, 1].map(() => openLibsql(file, (config) => createClient({ ...config, timeout }))) as [Db, Db]
@@ -158,7 +158,7 @@ describe('@libsql/client', () => {
       const calls = { ann: () => decrement(one), bob: () => decrement(other) }
       return checkRaces({ setup, calls }).finally(() => [one.close(), other.close()])
     }
-    expect(await search(0)).toMatchObject({ exhausted: false, uncontrolled: [expect.stringContaining('without a busy timeout')] })
+    await expect(search(0)).rejects.toThrow(/not-reordered.*without a busy timeout/s)
     expect(await search(1000)).toMatchObject({ exhausted: true })
   })
 })
@@ -207,8 +207,8 @@ describe.skipIf(sqlite3 === undefined)(`sqlite3${skipNote}`, () => {
     await db.exec(schema)
     const statement = db.db.prepare('update stock set count = count - 1')
     const call = () => new Promise((resolve) => statement.run(() => resolve('done')))
-    const { exhausted, notes } = await checkRaces({ setup: () => db.exec('update stock set count = 5'), calls: twice<unknown>(call) })
-    expect([exhausted, notes.join()]).toEqual([false, expect.stringContaining('prepared before the search')])
+    const search = checkRaces({ setup: () => db.exec('update stock set count = 5'), calls: twice<unknown>(call) })
+    await expect(search).rejects.toThrow(/not-compared.*prepared before the search/s)
     statement.finalize()
     await db.close()
   })

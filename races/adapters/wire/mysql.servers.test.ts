@@ -101,7 +101,7 @@ describe.skipIf(mariadbSkipNote !== '')(`the MySQL protocol${mariadbSkipNote}`, 
       transact((connection) => increment(connection, 'query', lock)).catch((error) =>
         error.code === 'ER_LOCK_DEADLOCK' ? call() : Promise.reject(error),
       )
-    expect((await checkRaces({ ...twice(call), schedules: 30 })).uncontrolled).toEqual([expect.stringContaining('set MYSQL_PWD')])
+    await expect(checkRaces({ ...twice(call), schedules: 30 })).rejects.toThrow(/not-reordered.*set MYSQL_PWD/s)
   })
 
   it.each([{}, guarded])('follows calls that open and close their own connections, as %o', async (user) => {
@@ -134,7 +134,8 @@ describe.skipIf(mariadbSkipNote !== '')(`the MySQL protocol${mariadbSkipNote}`, 
     await pool.end()
     connect({ socketPath, minimumIdle: 1 })
     await reset()
-    await checkRaces({ ...twice(() => transact((one) => increment(one, 'query', 'for update'))), schedules: 20 })
+    // The search cannot log in through such a socket, and so borrows connections.
+    await checkRaces({ ...twice(() => transact((one) => increment(one, 'query', 'for update'))), schedules: 20, accept: ['not-reordered'] })
   })
 
   it('finds a deadlock', async () => {
@@ -164,7 +165,7 @@ describe.skipIf(mariadbSkipNote !== '')(`the MySQL protocol${mariadbSkipNote}`, 
 
   it('names a transaction whose snapshot a borrowed query can move', async () => {
     connect({ ...guarded, connectionLimit: 1 })
-    expect((await checkRaces(writeInOneOrder())).uncontrolled).toEqual([expect.stringContaining('MYSQL_PWD')])
+    await expect(checkRaces(writeInOneOrder())).rejects.toThrow(/not-reordered.*MYSQL_PWD/s)
   })
 
   it.each(['crash', 'lostReply'])('tells a write from an idempotent one with the fault %s', async (kind) => {

@@ -106,7 +106,9 @@ describe.skipIf(postgresSkipNote !== '')(`the PostgreSQL protocol${postgresSkipN
       sql.begin(`isolation level ${level}`, async (tx) => {
         if ((await tx`select from counters where n = 1`).length === 0) await tx`insert into names (name) values ('first')`
       })
-    expect(await checkRaces({ setup: reset, calls: { a: incrementLocked, b }, schedules: 10 })).toMatchObject({ uncontrolled })
+    expect(
+      await checkRaces({ setup: reset, calls: { a: incrementLocked, b }, schedules: 10, accept: ['not-reordered', 'one-connection'] }),
+    ).toMatchObject({ uncontrolled })
   })
 
   it.each([
@@ -165,7 +167,9 @@ describe.skipIf(postgresSkipNote !== '')(`the PostgreSQL protocol${postgresSkipN
     connect({ max: 1 })
     await expect(checkRaces(twice(() => increment(sql)))).rejects.toThrow(/update counters set n = 1/)
     const bumpBoth = async () => void (await Promise.all([1, 2].map((id) => sql`update counters set n = n + 1 where id = ${id}`)))
-    expect(await checkRaces(twice(bumpBoth))).toMatchObject({ exhausted: false, uncontrolled: ['the replies to pipelined SQL statements'] })
+    expect(await checkRaces(twice(bumpBoth))).toMatchObject({
+      notes: expect.arrayContaining([expect.stringContaining('Pipelined SQL statements')]),
+    })
     expect(await checkRaces({ ...twice(bumpBoth), separate: true })).toMatchObject({ exhausted: true, uncontrolled: [] })
   })
 
@@ -195,8 +199,22 @@ describe.skipIf(postgresSkipNote !== '')(`the PostgreSQL protocol${postgresSkipN
       ...twice(call),
       check: async () => (await sql`select from names`).length === 2,
       schedules: 5,
+      accept: ['not-reordered'],
     })
     expect(uncontrolled).toEqual(expect.arrayContaining(['a PostgreSQL cursor or stream', 'a PostgreSQL COPY stream']))
+  })
+
+  it.each([
+    ['without parameters', () => sql`update counters set n = n + 1 returning id`],
+    ['with a parameter', () => sql`update counters set n = n + ${1} returning id`],
+  ])('keeps the cursor of a write %s open, while the other call waits for its locks', async (_, write) => {
+    connect({ prepare: false })
+    const call = async (): Promise<void> => {
+      for await (const rows of write().cursor(1)) expect(rows).toHaveLength(1)
+    }
+    const check = async () => (await sql`select from counters where n = 2`).length === 2
+    const { gaps } = await checkRaces({ ...twice(call), check, schedules: 10, accept: ['not-reordered'] })
+    expect(gaps).toMatchObject([{ cause: expect.stringContaining('cursor') }])
   })
 
   it.each(['crash', 'lostReply'])('tells a write from an idempotent one with the fault %s', async (kind) => {

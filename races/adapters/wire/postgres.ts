@@ -4,6 +4,7 @@ import { describeRowCount, describeValue } from '../../scheduler/step-facts.ts'
 import type { StepResult } from '../../scheduler/types.ts'
 import type { AdapterEnvironment } from '../adapter.ts'
 import { fillParameters } from '../sql/postgres-values.ts'
+import type { ScheduledSql } from '../sql/sql-scheduler.ts'
 import { parseSql } from '../sql/statement.ts'
 import { measureHandshake, PostgresChannel, PostgresError, throwIfFailed } from './postgres-channel.ts'
 import {
@@ -175,8 +176,13 @@ class PostgresConnection extends WireSqlConnection<PostgresChannel> {
    */
   #execute(first: WireRequest, known: readonly BoundStatement[], answerPreparation?: (reply: Buffer) => void): Promise<Buffer> {
     let [request, statements] = [first, known]
-    const send = async (): Promise<PostgresMessage[]> => {
-      const reply = await this.#send(first, true)
+    const send: ScheduledSql<PostgresMessage[]>['send'] = async (unwrap) => {
+      const sendPart = async (part: WireRequest): Promise<PostgresMessage[]> => {
+        const messages = splitMessages(part.bytes)
+        if (messages.at(-1)?.type === 'H' && messages.some(({ type }) => type === 'E')) await unwrap?.()
+        return this.#send(part, true)
+      }
+      const reply = await sendPart(first)
       if (answerPreparation === undefined) return throwIfFailed(reply)
       const sequel = this.awaitSequel(() => result)
       answerPreparation(joinMessages(reply))
@@ -184,7 +190,7 @@ class PostgresConnection extends WireSqlConnection<PostgresChannel> {
       if (request === first) return reply
       const bound = this.#listStatements(splitMessages(request.bytes))
       if (bound.length > 0) statements = bound
-      return throwIfFailed([...reply, ...(await this.#send(request, true))])
+      return throwIfFailed([...reply, ...(await sendPart(request))])
     }
     const text = (): string => statements.map(({ sql, bind }) => fillParameters(sql, bind && decodeParameters(bind))).join('; ')
     const sql = known.map((statement) => statement.sql).join('\n;')

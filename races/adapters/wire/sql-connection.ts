@@ -165,9 +165,9 @@ export abstract class WireSqlConnection<Channel extends SqlChannel = SqlChannel>
     if (!this.isInTransaction()) this.hasSnapshot = false
     // Avoid tokenizing large fixtures.
     this.nextTakesSnapshot = call !== undefined && this.takesSnapshot(sql ?? '')
-    const send = (): Promise<T> => {
+    const send: ScheduledSql<T>['send'] = (unwrap) => {
       this.hasSnapshot ||= this.nextTakesSnapshot
-      return statement.send()
+      return statement.send(unwrap)
     }
     const { scheduler, waiting } = this.#shared
     if (call !== undefined) {
@@ -183,7 +183,7 @@ export abstract class WireSqlConnection<Channel extends SqlChannel = SqlChannel>
         this.#endedCount++
         // A late reply matters only to calls that share memory.
         if (this.#waitingCount > 0 && !call.run.settings.areCallsSeparate)
-          call.run.addUncontrolled('the replies to pipelined SQL statements')
+          call.run.addNote('Pipelined SQL statements ran only after the replies to those before them had arrived.')
       })
     }
     scheduler.observe(this, sql)
