@@ -25,7 +25,7 @@ it('decides nested conditions as brute force does', () => {
     fc.record({ pairs, choices: fc.array(fc.array(inner, { maxLength: 3 }), { maxLength: 2 }) })
   const expand = (conditions: MatchConditions): Pairs[] =>
     conditions.choices.reduce<Pairs[]>(
-      (sets, choice) => sets.flatMap((set) => choice.flatMap(expand).map((more) => [...set, ...more])),
+      (sets, choice) => sets.flatMap((set) => [...choice].flatMap(expand).map((more) => [...set, ...more])),
       [conditions.pairs],
     )
   const isConsistent = (set: Pairs): boolean => set.every((a) => set.every((b) => (a[0] === b[0] ? a[1] === b[1] : a[2] !== b[2])))

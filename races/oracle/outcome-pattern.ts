@@ -8,17 +8,11 @@ import type { Json } from '../../core/json.ts'
 import { beforeKey, deletedKey, expiredValue } from '../adapters/adapter.ts'
 import { containsWord } from './fixtures.ts'
 import { isIssued } from './id-origin.ts'
-import { findConflictingPaths, findMaximumMatching, isSatisfiable, type MatchConditions } from './matching.ts'
-import { elementsOf, isJsonObject, isTableName, type RaceOutcome, type RunClock, thrownKey, unorderedKey } from './outcome.ts'
+import { findConflictingPaths, isSatisfiable, type MatchConditions } from './matching.ts'
+import { elementsOf, isJsonObject, isTableName, type RaceOutcome, type RunClock, thrownKey } from './outcome.ts'
+import { listMembers, matchUnordered, pairRows, toCanonicalText, type ValuePattern } from './row-pairing.ts'
 import { isIdField, isSameOffset, type TextHole, TextSamples } from './text-pattern.ts'
 import { FieldSamples, type FieldVariation, maskVaryingWords, type Scalar, type VaryingFields } from './varying-fields.ts'
-
-interface ValuePattern {
-  /** The canonical text of the only value that matches, if the pattern has no holes. */
-  readonly exact?: string
-  /** Returns whether a value from a run with this clock matches, apart from the conditions that it adds. */
-  readonly match: (value: Json, clock: RunClock, conditions: MatchConditions) => boolean
-}
 
 /** The names of the results and the stored data that differ between two outcomes. */
 export interface OutcomeDifference {
@@ -242,7 +236,9 @@ export class RaceOutcomePattern {
       return {
         match: (other, clock, conditions) => isJsonObject(other) && matchUnordered(entries, Object.entries(other), clock, conditions),
       }
+    const parts = members.flatMap(({ name, member, isKept }) => (isKept ? [] : [[name, member] as const]))
     return {
+      parts: origin === undefined ? parts : [...parts, [beforeKey, origin]],
       match: (other, clock, conditions) =>
         isJsonObject(other) &&
         members.every(
@@ -475,11 +471,6 @@ function isScalar(value: Json): value is Scalar {
   return typeof value !== 'object'
 }
 
-/** Lists the names of an object's members, without the old version of an updated row. */
-function listMembers(value: Readonly<Record<string, Json>>): string[] {
-  return Object.keys(value).filter((name) => name !== beforeKey)
-}
-
 /** Returns whether a value is an updated row in which a column still has its old value. */
 function keeps(row: Json, column: string): boolean {
   if (!isJsonObject(row) || !isJsonObject(row[beforeKey])) return false
@@ -501,6 +492,7 @@ function createLiteral(value: Json): ValuePattern {
 
 function createTuple(elements: readonly ValuePattern[]): ValuePattern {
   return {
+    parts: elements.map((element, i) => [String(i), element]),
     match: (other, clock, conditions) =>
       Array.isArray(other) && other.length === elements.length && elements.every(({ match }, i) => match(other[i], clock, conditions)),
   }
@@ -521,57 +513,4 @@ function maskHoles(parts: readonly (string | TextHole)[]): string {
 function compileRegExp(parts: readonly (string | TextHole)[]): RegExp {
   const sources = parts.map((part) => (typeof part === 'string' ? part.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&') : `(${part.source})`))
   return new RegExp(`^${sources.join('')}$`)
-}
-
-/** Returns a text that does not depend on the order of members or of unordered rows. */
-function toCanonicalText(value: Json): string {
-  if (Array.isArray(value)) return `[${value.map(toCanonicalText)}]`
-  if (!isJsonObject(value)) return JSON.stringify(value)
-  const rows = elementsOf(value)
-  if (rows !== undefined) return `${unorderedKey}[${rows.map(toCanonicalText).sort()}]`
-  // This runs for every row of every schedule, so it delimits a key by its length instead of quoting it.
-  let text = '{'
-  for (const key of listMembers(value).sort()) text += `${key.length}:${key}${toCanonicalText(value[key] as Json)},`
-  return `${text}}`
-}
-
-function matchUnordered(patterns: readonly ValuePattern[], rows: readonly Json[], clock: RunClock, conditions: MatchConditions): boolean {
-  if (patterns.length !== rows.length) return false
-  const { expected, choices } = pairRows(patterns, rows, clock)
-  for (const choice of choices) conditions.choices.push(choice)
-  return expected.length === 0
-}
-
-/** Pairs as many rows as possible, without regard to IDs. Returns the indexes of the others, and the conditions on the IDs. */
-function pairRows(
-  patterns: readonly ValuePattern[],
-  rows: readonly Json[],
-  clock: RunClock,
-): { readonly expected: number[]; readonly actual: number[]; readonly choices: MatchConditions['choices'] } {
-  const unpaired = new Set(patterns.keys())
-  const literals = new Map<string, number[]>()
-  for (const [i, { exact }] of patterns.entries()) if (exact !== undefined) getOrMake(literals, exact, () => []).push(i)
-  const rest = rows.flatMap((row, index) => {
-    const literal = literals.size === 0 ? undefined : literals.get(toCanonicalText(row))?.pop()
-    return literal !== undefined && unpaired.delete(literal) ? [] : [{ row, index }]
-  })
-  const open = [...unpaired].filter((i) => !isExact(patterns[i] as ValuePattern))
-  const candidates = open.map((i) => {
-    const pattern = patterns[i] as ValuePattern
-    // A fresh identity, since one pattern is tried against several collections if it is itself part of a row.
-    const identity = {}
-    return rest.flatMap((actual) => {
-      const conditions: MatchConditions = { pairs: [[identity, actual, actual]], choices: [] }
-      return pattern.match(actual.row, clock, conditions) ? [{ index: actual.index, conditions }] : []
-    })
-  })
-  const owners = findMaximumMatching(candidates.map((found) => found.map(({ index }) => index)))
-  for (const owner of owners.values()) unpaired.delete(open[owner] as number)
-  const alternatives = candidates.map((found) => found.map(({ conditions }) => conditions))
-  const hasIds = alternatives.some((found) => found.some(({ pairs, choices }) => pairs.length > 1 || choices.length > 0))
-  return {
-    expected: [...unpaired],
-    actual: rest.flatMap(({ index }) => (owners.has(index) ? [] : [index])),
-    choices: hasIds ? alternatives : [],
-  }
 }
