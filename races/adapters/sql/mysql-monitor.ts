@@ -135,7 +135,9 @@ export class MysqlMonitor implements SqlMonitor {
         column.isLong ? `quote(sha2(${column.name}, 256))` : `quote(cast(${column.name} as binary))`,
       )
       const identity = key === undefined ? `concat(${values})` : quoteIdentifier(key)
-      const bucket = `ifnull(crc32(${identity}), 0) % ${bucketCount}`
+      // Consecutive IDs share a bucket, so that the new rows of a run do not touch the buckets of all earlier ones.
+      const isSequential = table.generators.some(({ column }) => column === key)
+      const bucket = `ifnull(${isSequential ? `abs(${identity} div 16)` : `crc32(${identity})`}, 0) % ${bucketCount}`
       // A text that the server has truncated gets the digest NaN, which equals no other.
       const sums = await this.#query(
         `select /*+ set_var(group_concat_max_len = 1048576) */ id,

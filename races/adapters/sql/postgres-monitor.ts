@@ -1,6 +1,7 @@
 /** The adapter's own queries to PostgreSQL. */
 import { type IdGenerator, type QualifiedName, SqlCatalog, type SqlObject, type SqlRelation } from './catalog.ts'
 import type { RunningStatement, SideConnection, SqlMonitor, SqlViewpoint, TableChanges, TableSlice } from './database.ts'
+import { PostgresRows } from './postgres-rows.ts'
 
 interface PostgresSequence extends IdGenerator {
   readonly start: number
@@ -163,35 +164,11 @@ export class PostgresMonitor implements SqlMonitor {
     })
   }
 
-  /**
-   * Returns a function that reads the changes to a table incrementally. A row is old if its transaction ended before the first call. Old
-   * rows can vanish but never change or appear, so their number shows whether they are all still there.
-   */
   followTable(table: SqlRelation): () => Promise<TableChanges> {
-    const [name, [key = '']] = [quoteRelation(table), table.keys]
-    const identify = (row: object): unknown => Reflect.get(row, key) ?? row
-    let horizon: number | undefined
-    let old = new Map<unknown, object>()
-    let recent: object[] = []
-    return async () => {
-      horizon ??= (await this.#queryIds('select txid_snapshot_xmin(txid_current_snapshot()) % 4294967296 as id'))[0]
-      const isOld = `age(xmin) > (select age('${horizon}'::xid))`
-      const text = `select count(*)::int from ${name}; select * from ${name} where not ${isOld}`
-      const [[{ count }], added] = (await this.#query(text, true)) as [[{ count: number }], object[]]
-      const removed = [...recent]
-      recent = added
-      for (const id of added.map(identify).filter((one) => old.has(one))) {
-        removed.push(old.get(id) as object)
-        old.delete(id)
-      }
-      if (old.size + added.length === count) return { added, removed }
-      const [rows = []] = await this.#query(`select * from ${name} where ${isOld}`, true)
-      const replaced = old
-      old = new Map()
-      // A key need not be unique among the tables that inherit it.
-      for (const row of rows) old.set(old.has(identify(row)) ? row : identify(row), row)
-      return { added: added.concat(rows), removed: removed.concat([...replaced.values()]) }
-    }
+    const key = table.primaryKey.length > 0 ? table.primaryKey : table.keys.slice(0, 1)
+    // A key need not be unique among the tables that inherit it.
+    const rows = new PostgresRows(this.#query, quoteRelation(table), table.isIndirect ? [] : key)
+    return () => rows.readChanges()
   }
 
   readNextIds(sequences: readonly PostgresSequence[]): Promise<number[]> {
