@@ -12,7 +12,15 @@ import { assertConsistency, assertInvariant, assertLinearizable, assertSerializa
 import { checkCluster } from '../api/cluster.ts'
 import { defineSystem } from '../api/drivers.ts'
 import { linearizable } from '../api/fast-check.ts'
-import { recorder, saveHistory, verifyFile, verifyTransactionsFile, verifyWorkloadFile, writeHistory } from '../api/histories.ts'
+import {
+  recorder,
+  saveHistory,
+  transactionRecorder,
+  verifyFile,
+  verifyTransactionsFile,
+  verifyWorkloadFile,
+  writeHistory,
+} from '../api/histories.ts'
 import '../api/vitest.ts'
 import { type Caveats, formatCaveats } from '../core/caveats.ts'
 import { checkOperations, checkTransactions } from '../databases/findings.ts'
@@ -398,6 +406,32 @@ describe.each<[string, string, Update, Verdict, string[]]>([
     })
 })
 
+describe('a recorder', () => {
+  it('has a gap if most of its calls are pending', async () => {
+    const record = recorder()
+    await record.client().call('write', 1, () => {})
+    await record.client().call('read', null, () => 1)
+    for (const _ of [1, 2, 3]) void record.client().call('read', null, () => new Promise(() => {}))
+    expect(() => assertLinearizable(record, register)).toThrow('mostly-unanswered')
+    expect(verify(record.history, register).gaps).toMatchObject([{ remedy: 'Await the calls.' }])
+  })
+
+  it('of transactions orders writes by its clock, in memory and in its files', async () => {
+    const [record, path] = [transactionRecorder(), join(folder, 'skew.edn')]
+    for (const key of ['x', 'y']) await record.run('setup', (t) => t.write(key, 50))
+    const audit = record.begin('audit')
+    audit.read('x', 50)
+    await record.run('transfer', (t) => [t.write('x', 10), t.write('y', 90)])
+    audit.read('y', 90)
+    audit.commit()
+    for (const recorded of [record, record.history]) expect(() => assertSerializable(recorded)).toThrow("versions: 'any'")
+    assertSerializable(record, { versions: 'any' })
+    record.save(path)
+    const argv = ['verify', path, '--level', 'serializable']
+    expect([(await runCli(argv)).status, (await runCli([...argv, '--versions', 'any'])).status]).toEqual([1, 0])
+  })
+})
+
 describe('a session guarantee that was not tested', () => {
   it('blames the clients only if none has two calls', () => {
     const history = createHistory(read(null), read(null, 'fail'))
@@ -469,9 +503,9 @@ describe('the deliberate exceptions', () => {
     expect(checkRegister(unwritten, 'linearizable')).toEqual({ violated: false, text: 'linearizable holds' })
   })
 
-  it('checkCluster lists linearizable as untested if no read is ever tried', async () => {
+  it('checkCluster has a gap if no read is ever tried, however short its histories are', async () => {
     const options = { nodes: 1, runs: 2, faults: [], start: () => ({}), calls: { write: () => {} }, linearizable: register, quiet: true }
-    expect(await checkCluster(options)).toMatchObject({ untested: ['linearizable'] })
+    await expect(checkCluster(options)).rejects.toThrow('untested-property:linearizable')
     expect(verify(createHistory(write(1)), register)).toMatchObject({ verdict: 'holds', warnings: [] })
   })
 

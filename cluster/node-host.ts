@@ -63,8 +63,8 @@ export interface NodeHost {
   inspect?(node: unknown): unknown
   /** Returns the gaps for what the host could not simulate. */
   listGaps?(): Gap[]
-  /** Returns complete sentences about the nodes that cannot change the verdict. */
-  listWarnings?(): string[]
+  /** Returns complete sentences about work of the nodes whose timing the runs have not controlled. */
+  listUntested?(): string[]
   /** Returns warnings about the host's options that have had no effect so far. A later run may disprove them. */
   listUnusedOptions?(): string[]
   /** Returns a promise if the event has started real work, for which the next event must wait. */

@@ -115,9 +115,9 @@ export class SampleReview {
     return {
       ...this.#coverage,
       errors: Object.fromEntries(Object.entries(this.#coverage.errors).map(([name, error]) => [name, thrownText(error)])),
-      notes: [...this.#coverage.notes, ...sandbox.untested],
+      notes: [...this.#coverage.notes, ...sandbox.untested, ...(host.listUntested?.() ?? [])],
       gaps: host.listGaps?.() ?? [],
-      warnings: [...this.warnings, ...(host.listWarnings?.() ?? [])],
+      warnings: [...this.warnings],
       unusedOptions: host.listUnusedOptions?.() ?? [],
       addresses: sandbox.unbound.exportFindings(),
     }
@@ -201,7 +201,7 @@ export class SampleReview {
     const gaps = [...sandbox.unbound.listGaps(), ...(host.listGaps?.() ?? []), ...histories.gaps, ...this.#gaps]
     const names = [...this.#listProperties(), 'noFailure']
     const unusedOptions = this.#unusedOptions ?? host.listUnusedOptions?.() ?? []
-    const warnings = [...this.warnings, ...histories.warnings, ...(host.listWarnings?.() ?? []), ...unusedOptions]
+    const warnings = [...this.warnings, ...histories.warnings, ...unusedOptions]
     const lines = [
       ...describeSample(this.#coverage.sample),
       `Held in every run of ${plural(this.#nodes, 'node')}: ${names.filter((name) => !reasons.has(name)).join(', ')}.`,
@@ -291,7 +291,7 @@ export class SampleReview {
   #listScope(): string[] {
     const { runsCutShort } = this.#coverage
     const cutShort = runsCutShort === 0 ? [] : [`${plural(runsCutShort, 'run')} reached maxEvents and ended without a check of eventually.`]
-    return [...this.#omissions, ...this.#test.sandbox.untested, ...cutShort]
+    return [...this.#omissions, ...this.#test.sandbox.untested, ...(this.#test.host.listUntested?.() ?? []), ...cutShort]
   }
 
   #listProperties(): string[] {

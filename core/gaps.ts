@@ -292,7 +292,7 @@ const kinds = {
   },
   'unread-updates': {
     of: 'Histories',
-    when: 'there are at least 20 reads and 20 updates, but no key has both; or the polls of a log end before an acknowledged message',
+    when: 'there are at least 20 reads and 20 updates, but no key has both; there are 20 writes and nothing else; or the polls of a log end before an acknowledged message',
     remedy: 'Read what the test writes.',
   },
   'unordered-calls': {

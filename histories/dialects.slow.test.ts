@@ -31,8 +31,11 @@ function check(texts: readonly string[], verdictOf: (path: string, merge: { path
   }
 }
 
+/** The gaps that a short generated run has by chance. */
+const accept = ['no-reads', 'no-updates', 'unordered-calls']
+
 function checkOperations(texts: readonly string[], options: VerifyFileOptions): string {
-  return check(texts, (path, merge) => verifyFile(path, { spec: keyValue, ...options, merge }).results[0]?.verdict)
+  return check(texts, (path, merge) => verifyFile(path, { spec: keyValue, ...options, merge, accept }).results[0]?.verdict)
 }
 
 /** Counts the answers, and fails on a wrong one. A plain dialect must get a verdict. */
@@ -217,7 +220,7 @@ describe('a run of a map', () => {
         const texts = layOut(lines, layout, ranks)
         const found = check(
           texts,
-          (path, merge) => verifyTransactionsFile(path, { merge, levels: ['strict-serializable'] }).result.levels[0]?.verdict,
+          (path, merge) => verifyTransactionsFile(path, { merge, accept, levels: ['strict-serializable'] }).result.levels[0]?.verdict,
         )
         tally.add(found, isLinearizable(run, true), timeout === eventDialects.timeout[0] && time[0] === 'time', texts)
       }),

@@ -207,13 +207,14 @@ it('gets the right verdict for conditional puts in every layout, or says that ve
       // Without a put that succeeded, a file need not show that its tags are conditions.
       const showsTags = usesTags && run.some(({ f, outcome }) => f === 'put' && outcome === 'ok')
       const check = (map?: FieldMap): string | undefined => {
-        const options = { ...(map && { map }) }
+        const options = { ...(map && { map }), accept: ['no-updates'] }
         try {
-          const { results, warnings } = verifyFile(path, layout.isModelGiven ? { ...options, spec } : options)
+          const { results, gaps, untested } = verifyFile(path, layout.isModelGiven ? { ...options, spec } : options)
           const verdict = results[0]?.verdict
           // Without the model, the zero value of a missing key may be an initial value, which makes the verdict unknown.
           const mayNeedModel = !layout.isModelGiven && (!showsTags || (layout.hasZeroValues && verdict === 'unknown'))
-          if (!mayNeedModel || !warnings.join().includes('Versions were not checked')) return verdict
+          if (!mayNeedModel || ![...gaps.map(({ cause }) => cause), ...untested].some((text) => /versions.* were not checked/i.test(text)))
+            return verdict
         } catch (error) {
           if (!isHistoryError(error) || !error.message.includes(`--model ${spec.name}`)) throw error
         }

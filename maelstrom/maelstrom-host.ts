@@ -85,7 +85,7 @@ export class MaelstromHost implements NodeHost {
     return { id: node.id, request: (body) => hosted.request(body) }
   }
 
-  listWarnings(): string[] {
+  listUntested(): string[] {
     return [...this.#untested]
   }
 

@@ -82,6 +82,18 @@ describe('rows that predate the history', () => {
   })
 })
 
+it('a file whose calls all have one timestamp has a gap at the levels that need real time', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'counterpoint-tie-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const checkRows = (end: number) => {
+    writeFileSync(join(folder, 'h.csv'), `client,op,value,start,end\n1,write,1,5,5\n2,read,1,5,${end}\n`)
+    const { results, gaps } = verifyFile(join(folder, 'h.csv'), { levels: ['linearizable', 'sequential'] })
+    return [...results.map(({ verdict }) => verdict), ...gaps.map(({ name }) => name)]
+  }
+  expect(checkRows(5)).toEqual(['unknown', 'holds', 'unordered-calls'])
+  expect(checkRows(6)).toEqual(['holds', 'holds'])
+})
+
 it('skipped reads of nil are a gap only if they would be a violation, and the user has not chosen their meaning', () => {
   const folder = mkdtempSync(join(tmpdir(), 'counterpoint-nil-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))

@@ -66,7 +66,10 @@ describe('balances that repeat', () => {
   })
 
   it('reveal read skew if real time orders the writes', { tags: 'slow' }, () => {
-    const { weakest } = verifyIsolation(tableOf(simulateTransfers({ count: 200, bug: 'read-skew' })), { versions: 'real-time' })
+    const { weakest } = verifyIsolation(tableOf(simulateTransfers({ count: 200, bug: 'read-skew' })), {
+      levels: ['serializable'],
+      versions: 'real-time',
+    })
     expect(weakest).toEqual(['serializable'])
   })
 

@@ -166,13 +166,13 @@ describe('verify of workloads', () => {
     expect(await documentOf(stale, '--model', 'set', '--level', 'invariant')).toMatchObject({ verdict: 'holds' })
     expect(await documentOf(good.bank, '--model', 'bank')).toMatchObject({ level: 'linearizable', verdict: 'holds' })
     expect(await documentOf(good['long-fork'], '--model', 'long-fork')).toMatchObject({ level: 'invariant', verdict: 'holds' })
-    expect(await documentOf(good['long-fork'])).toMatchObject({ model: 'rw-register', level: 'serializable' })
+    expect(await documentOf(good['long-fork'])).toMatchObject({ model: 'rw-register', level: 'strict-serializable' })
   })
 
-  it('holds for a counter without reads, but is unknown for a set without reads', async () => {
+  it('is unknown for a counter or a set without reads', async () => {
     const adds = file('adds.edn', ...added(0, 2))
     const counter = await verify(adds, '--model', 'counter', '--level', 'invariant')
-    expect(counter.status).toBe(0)
+    expect(counter.status).toBe(3)
     expect(counter.stdout).toContain('no read of the counter completed, so its 1 add could not be checked')
     const set = await verify(adds, '--model', 'set', '--level', 'invariant')
     expect(set.status).toBe(3)
