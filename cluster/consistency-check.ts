@@ -49,6 +49,8 @@ export class ConsistencyCheck {
    * once, because a read has not returned or the rounds empty a queue.
    */
   #failed: { readonly round: FinalRound; readonly plannedEvents: number } | undefined
+  /** The key of the read that has last violated a level. */
+  #failingKey: Value | undefined
 
   constructor(
     consistency: ClusterConsistency,
@@ -71,7 +73,7 @@ export class ConsistencyCheck {
    */
   poll(isLate: boolean): ClusterViolation | null {
     try {
-      if (this.#round?.isOver) this.#judgeRound(this.#round)
+      if (this.#round?.isOver) this.#judgeRound(this.#round, isLate)
     } catch (error) {
       this.#nodes.reportMisuse(error)
     }
@@ -107,7 +109,7 @@ export class ConsistencyCheck {
     return round
   }
 
-  #judgeRound(round: FinalRound): void {
+  #judgeRound(round: FinalRound, isLate: boolean): void {
     const failed = this.#failed
     this.#round = this.#failed = undefined
     const { events, records } = this.#history
@@ -117,7 +119,8 @@ export class ConsistencyCheck {
     if (events.slice(round.firstEvent).some(({ type, f, process }) => type === 'ok' && !observers.has(f) && planned.has(process as number)))
       return
     const plannedEvents = [...records.values()].reduce((sum, { describeEnd }) => sum + (describeEnd === undefined ? 1 : 2), 0)
-    if (failed?.plannedEvents === plannedEvents && round.repeats(failed.round)) {
+    // A violation stands while its key gets the same answers. The last rounds are judged anyway, since the report lists their reads.
+    if (!isLate && failed?.plannedEvents === plannedEvents && round.repeats(failed.round, this.#failingKey)) {
       this.#failed = { round, plannedEvents }
       return
     }
@@ -178,6 +181,7 @@ export class ConsistencyCheck {
     const { decision } = result
     if (decision.verdict === 'violated') {
       this.warnings = caveats.warnings
+      this.#failingKey = decision.failing?.key
       // The evidence against linearizability has a better sentence, which takes longer to find.
       return { property: level, message: level === 'linearizable' ? '' : decision.sentence }
     }

@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { uniqBy } from '../core/collections.ts'
-import { keyOf, type Value } from '../core/value.ts'
+import { equal, keyOf, type Value } from '../core/value.ts'
 import type { CallHistory, CallRecord } from './call-history.ts'
 import type { CallSummary } from './consistency-options.ts'
 import type { ClusterSimulator, Incarnation } from './engine/simulator.ts'
@@ -67,12 +67,16 @@ export class FinalRound {
     return nowMs - this.#startMs < intervalMs
   }
 
-  /** Returns whether both rounds have made the same calls, with the same results. */
-  repeats(other: FinalRound): boolean {
+  /**
+   * Returns whether both rounds have made the same calls, with the same results.
+   * @param only the key whose results are compared. By default, all are
+   */
+  repeats(other: FinalRound, only: Value | undefined): boolean {
     const isRepeated = ({ name, node, key, outcome, result }: CallRecord, i: number): boolean => {
       const earlier = other.records[i] as CallRecord
       const isSameCall = name === earlier.name && node === earlier.node && key === earlier.key
-      return isSameCall && outcome === earlier.outcome && isDeepStrictEqual(result, earlier.result)
+      const isCompared = only === undefined || equal(key ?? null, only)
+      return isSameCall && outcome === earlier.outcome && (!isCompared || isDeepStrictEqual(result, earlier.result))
     }
     return this.records.length === other.records.length && this.absent.length === other.absent.length && this.records.every(isRepeated)
   }
