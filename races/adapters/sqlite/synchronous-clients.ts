@@ -2,8 +2,10 @@
  * Makes the tables of node:sqlite, better-sqlite3 and libsql part of the outcome. Their statements are synchronous, so no other call can
  * run before one returns, and they are not steps.
  */
+
 import { memoize } from '../../../core/collections.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
+import { visitAddons } from '../../../runtime/addons.ts'
 import { currentCall, rawContext, runOutside } from '../../scheduler/context.ts'
 import type { Run } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
@@ -39,6 +41,9 @@ export function adaptSynchronousClients({ patches, onModule }: AdapterEnvironmen
   const used = new Set<SyncSqliteConnection>()
   let isCompared = false
   let hasPatchedBuiltin = false
+  /** The copies of better-sqlite3 that are not patched yet, and whether the application has loaded its addon. */
+  const unpatched: DatabaseClass[] = []
+  let hasAddon = false
 
   function patchClient(Client: DatabaseClass): void {
     const findConnection = (database: Database): SyncSqliteConnection => {
@@ -102,27 +107,28 @@ export function adaptSynchronousClients({ patches, onModule }: AdapterEnvironmen
     return result
   }
 
-  /** Patches node:sqlite once the application has loaded it. Loading it prints a warning in some versions of Node. */
-  function patchBuiltin(): void {
+  /**
+   * Patches the clients whose native code the application has loaded. Loading it here would print a warning for node:sqlite, and crash
+   * for an unused better-sqlite3 that was built for another version of Node.
+   */
+  function patchLoadedClients(): void {
+    if (hasAddon) unpatched.splice(0).forEach(patchClient)
     if (hasPatchedBuiltin || !Reflect.get(process, 'moduleLoadList')?.includes('NativeModule sqlite')) return
     hasPatchedBuiltin = true
     patchClient((process.getBuiltinModule('node:sqlite') as { DatabaseSync: DatabaseClass }).DatabaseSync)
   }
 
-  for (const name of ['better-sqlite3', 'libsql'])
-    onModule<DatabaseClass>(name, (Client) => {
-      try {
-        patchClient(Client)
-      } catch {
-        // better-sqlite3 loads its addon for the first connection. The application cannot be using a copy whose addon is missing.
-      }
-    })
-  patchBuiltin()
+  onModule('libsql', patchClient)
+  onModule<DatabaseClass>('better-sqlite3', (Client) => unpatched.push(Client))
+  visitAddons(patches, (addon) => (hasAddon ||= 'StatementIterator' in addon))
   return {
-    restore: async () => used.clear(),
+    restore: async () => {
+      used.clear()
+      patchLoadedClients()
+    },
     beginRun: async (_, ids) => {
       isCompared = ids !== undefined
-      patchBuiltin()
+      patchLoadedClients()
     },
   }
 }
