@@ -9,8 +9,8 @@ import { postgresSkipNote, startTestPostgres } from '../testing/postgres.ts'
 import { redisSkipNote, startTestRedis } from '../testing/redis.ts'
 
 /** Returns the failure of a counter, or `passed`. */
-async function checkCounter(system: ConcurrentOptions<Commands>['system']): Promise<string> {
-  const property = linearizable(counter, { commands: { increment: fc.constant(null) }, system, initial: 10, interleavings: 10 })
+async function checkCounter(system: ConcurrentOptions<Commands>['system'], accept: string[] = []): Promise<string> {
+  const property = linearizable(counter, { commands: { increment: fc.constant(null) }, system, initial: 10, interleavings: 10, accept })
   const { failed, errorInstance } = await fc.check(property, { seed: 1, numRuns: 3 })
   return failed ? (errorInstance as Error).message : 'passed'
 }
@@ -56,13 +56,17 @@ describe.skipIf(redisSkipNote)(`a property on Redis${redisSkipNote}`, () => {
   })
 })
 
-it('continues without the adapters if one cannot control its server, and warns once', async () => {
+it('has a gap if an adapter cannot control its server, and continues without the adapters if that is accepted', async () => {
   onTestFinished(() => void vi.restoreAllMocks())
-  vi.spyOn(AdapterSet.prototype, 'beginRun').mockRejectedValueOnce(new Error('it is behind a pooler'))
   const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
-  const verdict = await checkCounter((schedule) => {
-    let count = 10
-    return schedule({ increment: () => ++count })
-  })
-  expect([verdict, warn.mock.calls]).toEqual(['passed', [[expect.stringContaining('cannot control a server: it is behind a pooler')]]])
+  const check = (accept?: string[]) => {
+    vi.spyOn(AdapterSet.prototype, 'beginRun').mockRejectedValueOnce(new Error('it is behind a pooler'))
+    return checkCounter((schedule) => {
+      let count = 10
+      return schedule({ increment: () => ++count })
+    }, accept)
+  }
+  const cause = expect.stringContaining('cannot control a server: it is behind a pooler')
+  expect(await check()).toEqual(cause)
+  expect([await check(['not-reordered']), warn.mock.calls]).toEqual(['passed', [[cause]]])
 })

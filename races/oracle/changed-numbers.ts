@@ -5,10 +5,10 @@
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Json } from '../../core/json.ts'
-import { beforeKey } from '../adapters/adapter.ts'
+import { beforeKey, deletedKey } from '../adapters/adapter.ts'
 import type { RaceExecution } from '../executor.ts'
 import { readInitialData } from './initial-data.ts'
-import { copyValue, elementsOf, isJsonObject, type RaceOutcome } from './outcome.ts'
+import { copyValue, elementsOf, isJsonObject, isTableName, type RaceOutcome } from './outcome.ts'
 
 /** The runs in which the old values of a field are sought to differ. */
 const maxRuns = 4
@@ -36,10 +36,10 @@ export async function listChangedNumbers(fields: readonly string[], runSerially:
 function listReplacedNumbers({ run, outcome }: RaceExecution): Map<string, string[]> {
   const [before, after] = [new Map<string, string[]>(), new Map<string, string[]>()]
   for (const [name, value] of Object.entries(outcome.state)) {
-    const updated = elementsOf(value)?.filter((row) => isJsonObject(row) && beforeKey in row) ?? []
-    const initial = updated.length > 0 ? updated.map((row) => Object(row)[beforeKey]) : copyValue(readInitialData(run).get(name))
-    collectScalars(initial, name, before)
-    collectScalars(updated.length > 0 ? updated : value, name, after)
+    // In a table without a key, an update shows as a deletion and an insertion.
+    const oldRows = (elementsOf(value) ?? []).flatMap((row) => (isJsonObject(row) ? (row[beforeKey] ?? row[deletedKey] ?? []) : []))
+    collectScalars(isTableName(name) ? oldRows : copyValue(readInitialData(run).get(name)), name, before)
+    collectScalars(value, name, after)
   }
   const subtract = (some: readonly string[], others: readonly string[] = []): string[] =>
     [...new Set(some)].filter((one) => isNumber(one) && !others.includes(one))

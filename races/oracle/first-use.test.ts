@@ -37,6 +37,11 @@ it('passes an effect that occurs once, or once for each user, and says how far i
   await search(async (name) => (clients[name] ??= await register(name)))
 })
 
+it('passes effects that every run has, with other contents each time', async () => {
+  let calls = 0
+  expect((await search(() => register(`id ${1000 * Math.floor(calls++ / 2)}`))).untested.join()).not.toContain('first run')
+})
+
 it.each<[string, (settings?: { greeting: string }) => unknown]>([
   ['throws', (settings) => (settings as { greeting: string }).greeting],
   ['returns nothing', (settings) => settings?.greeting],

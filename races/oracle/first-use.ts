@@ -16,30 +16,31 @@ type RunDigest = { readonly outcome: RaceOutcome; readonly log: readonly RaceLog
 
 /** Work that the first run has done more often than any serial run. */
 export interface FirstUseWork {
-  /** The name of the effect, or the text of the statement. */
+  /** The kind of work, such as `effect POST /token`. */
   readonly name: string
-  /** The number of times by which the first run exceeds the others. */
-  readonly surplus: number
+  /** Whether it has done the same thing twice. Work that later runs skip is no race if it is done once, or once for each user. */
+  readonly isRepeated: boolean
 }
 
-/** Lists the effects and the insertions of the first run that later runs have fewer of. */
+/** Lists the kinds of effect and insertion of which the first run has more than later ones. */
 export function listFirstUseWork(first: RunDigest, serial: readonly RunDigest[]): FirstUseWork[] {
   const usual = serial.map(groupWork)
-  return [...groupWork(first)].flatMap(([key, names]) => {
-    const surplus = names.length - Math.max(...usual.map((work) => work.get(key)?.length ?? 0))
-    return surplus > 0 ? [{ name: names[0] as string, surplus }] : []
+  return [...groupWork(first)].flatMap(([name, contents]) => {
+    const surplus = contents.length - Math.max(...usual.map((work) => work.get(name)?.length ?? 0))
+    return surplus > 0 ? [{ name, isRepeated: surplus > 1 && new Set(contents).size < contents.length }] : []
   })
 }
 
-/** Groups the effects and the insertions of a run by their content, without the words that may be generated. */
+/** Lists the contents of a run's effects and insertions by their kind, without the long words that may be generated. */
 function groupWork({ outcome, log }: RunDigest): Map<string, string[]> {
   const groups = new Map<string, string[]>()
-  const add = (name: string, content: unknown): unknown =>
-    getOrMake(groups, JSON.stringify([name, content]).replace(/(?=[\w:.-]{8})[\w:.-]*\d[\w:.-]*/g, '*'), () => []).push(name)
-  for (const [name, payloads] of Object.entries(outcome.state))
-    if (isEffectName(name)) for (const payload of elementsOf(payloads) ?? []) add(name, payload)
+  const add = (kind: string, content: unknown): unknown =>
+    getOrMake(groups, kind, () => []).push(JSON.stringify(content).replace(/(?=[\w:.-]{8})[\w:.-]*\d[\w:.-]*/g, '*'))
+  for (const [name, payloads] of Object.entries(outcome.state).filter(([one]) => isEffectName(one)))
+    for (const payload of elementsOf(payloads) ?? []) add(name.replace(/(?<=\/)(?!v\d+\b)[^/]*(\d|[\w-]{20})[^/]*/g, '*'), [name, payload])
   for (const { text, request, error, isEmpty, rowCount } of log)
-    if (request?.isInsert && error === undefined && !isEmpty && rowCount !== 0) add(text, null)
+    if (request?.kind === 'table' && request.isInsert && error === undefined && !isEmpty && rowCount !== 0)
+      add(`an insertion into ${request.writes}`, text)
   return groups
 }
 
@@ -71,7 +72,7 @@ export function findFirstUseViolation(
   if (violation?.kind === 'threw') {
     if (isFailure(violation.cause, outcome.results[violation.call], run.serverErrors) || isTurnedAway(violation.call)) return violation
   } else if (violation !== null && violation.kind !== 'outcome') return violation
-  const repeated = work.find(({ surplus }) => surplus > 1)
+  const repeated = work.find(({ isRepeated }) => isRepeated)
   if (repeated !== undefined) return { kind: 'repeated', name: repeated.name }
   return !rules.hasCheck && rules.calls.some(isTurnedAway) ? { kind: 'outcome' } : null
 }

@@ -5,6 +5,7 @@
 import { randomUUID } from 'node:crypto'
 import { thrownText } from '../../../core/errors.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
+import { recordInitialData } from '../../oracle/initial-data.ts'
 import type { Run } from '../../scheduler/run.ts'
 import { listChangedRows } from '../sql/changed-rows.ts'
 import type { ParsedSql } from '../sql/statement.ts'
@@ -110,6 +111,7 @@ export class ChangedTables {
           for (let i = 2; labels.has(label); i++) label = `table ${name} (${i})`
           labels.add(label)
           const [before, after] = [initial.get(name)?.rows ?? [], current.get(name)]
+          recordInitialData(run, label, before)
           const changes = after && listChangedRows({ added: replaceKeys(name, after, tokens), removed: before }, after.primaryKey)
           if (changes?.size !== 0 || this.#regular?.has(label)) state[label] = changes ?? '<dropped>'
         }
