@@ -24,6 +24,8 @@ export interface FormattedDifference {
  */
 const maxWhole = { rows: 5, width: 320 }
 const maxValueWidth = 1000
+/** The number of rows beyond which a value is clipped anyway. Abridging a row takes a pass over its table. */
+const maxAbridgedRows = 100
 /** The number of columns that identify a row which differs from another only in generated values. */
 const maxSampleColumns = 4
 /** The member that stands for those which an abridged object omits. */
@@ -128,7 +130,7 @@ function formatData(
   const text = formatJson(
     isShort(value) || (rows.length > maxWhole.rows && isShort(kept))
       ? kept
-      : kept.map((row) => abridgeRow(row, tables, name, isGenerated, true)),
+      : kept.map((row, i) => (i < maxAbridgedRows ? abridgeRow(row, tables, name, isGenerated, true) : row)),
   )
   const isWhole = shown.size === rows.length
   const list = isWhole ? text : kept.length === 0 ? '[ … ]' : text.replace(/ \]$/, ', … ]')
@@ -148,10 +150,10 @@ function abridge(value: Json, counterparts: readonly Json[], path: string, isGen
   const rows = elementsOf(value)
   if (rows !== undefined) {
     const tables = counterparts.map((other) => elementsOf(other) ?? [])
-    const isNew = (row: Json): boolean =>
-      tables.some((table) => table.every((other) => countDifferences(row, other, path, isGenerated) > 0))
+    const tests = tables.map((table) => createAbsenceTest(table, path, isGenerated))
+    const isNew = (row: Json): boolean => tests.some((isAbsent) => isAbsent(row))
     const differing = rows.some(isNew) || !identifies ? rows.filter(isNew) : rows
-    return differing.map((row) => abridgeRow(row, tables, path, isGenerated, identifies))
+    return differing.map((row, i) => (i < maxAbridgedRows ? abridgeRow(row, tables, path, isGenerated, identifies) : row))
   }
   if (!isJsonObject(value)) return value
   const members = Object.entries(value).map(([name, member]) => {
@@ -179,16 +181,27 @@ function abridgeRow(row: Json, tables: readonly (readonly Json[])[], path: strin
 /** Counts the values that differ between two outcomes. Generated values count as equal unless one of them is `null`. */
 function countDifferences(a: Json, b: Json, path: string, isGenerated: GeneratedTest): number {
   const [rows, otherRows] = [elementsOf(a), elementsOf(b)]
-  if (rows !== undefined && otherRows !== undefined) {
-    const unmatched = rows.filter((row) => otherRows.every((other) => countDifferences(row, other, path, isGenerated) > 0))
-    return unmatched.length + Math.abs(rows.length - otherRows.length)
-  }
+  if (rows !== undefined && otherRows !== undefined)
+    return rows.filter(createAbsenceTest(otherRows, path, isGenerated)).length + Math.abs(rows.length - otherRows.length)
   if (!isJsonObject(a) || !isJsonObject(b)) return Number(a !== b && (a === null || b === null || !isGenerated(path)))
   const names = [...new Set([...Object.keys(a), ...Object.keys(b)])]
   return names.reduce(
     (sum, name) => sum + countDifferences(a[name] ?? null, b[name] ?? null, name === beforeKey ? path : `${path}.${name}`, isGenerated),
     0,
   )
+}
+
+/** Returns a test of whether a row differs from all rows of a table, in the sense of `countDifferences`. */
+function createAbsenceTest(table: readonly Json[], path: string, isGenerated: GeneratedTest): (row: Json) => boolean {
+  const mask = (value: Json, at: string): string => {
+    const rows = elementsOf(value)
+    if (rows !== undefined) return `${rows.length}[${[...new Set(rows.map((row) => mask(row, at)))].sort()}]`
+    if (!isJsonObject(value)) return value !== null && isGenerated(at) ? '*' : JSON.stringify(value)
+    const members = Object.entries(value).filter(([, member]) => member !== null)
+    return `{${members.map(([name, member]) => `${name}:${mask(member, name === beforeKey ? at : `${at}.${name}`)}`).sort()}}`
+  }
+  const texts = new Set(table.map((row) => mask(row, path)))
+  return (row) => !texts.has(mask(row, path))
 }
 
 function isShort(value: Json): boolean {
