@@ -123,8 +123,10 @@ describeIfInstalled('checking PostgreSQL', postgresPrograms(), postgresRemedy, (
       const connection = await database.connect()
       return { ...connection, run: async (statement: string) => (/^(update|insert)/.test(statement) ? reply : connection.run(statement)) }
     }
-    const result = await testGuarantees({ ...database, connect, crash: undefined }, 20)
+    const accept = ['untested-property:atomicity']
+    const result = await testGuarantees({ ...database, connect, crash: undefined }, 20, { accept })
     expect(Object.values(listVerdicts(result))).not.toContain('holds')
+    expect(result.gaps.filter(({ isAccepted }) => isAccepted).map(({ name }) => name)).toEqual(accept)
   })
 
   it('saves evidence, and leaves nothing on a server, also after an interruption', async () => {
