@@ -76,7 +76,11 @@ describe.each(Object.entries(formats))('a damaged file in %s', (format, { event,
         writeFileSync(path, text)
         let found: { verdict: string; operations: number } | undefined
         const error = errorOf(() => {
-          const { results } = verifyFile(path, { file: 'h', format: format as FormatName, evidence: 'any' })
+          const options = {
+            reading: { nil: nilIsValue ? 'value' : 'unknown' },
+            accept: ['no-reads', 'no-updates', 'unordered-calls'],
+          } as const
+          const { results } = verifyFile(path, { file: 'h', format: format as FormatName, evidence: 'any', ...options })
           found = { verdict: results[0]?.verdict ?? '', operations: results[0]?.operations ?? 0 }
         })
         // In a log, a line without an operation is not an event.

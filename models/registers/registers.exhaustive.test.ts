@@ -40,7 +40,9 @@ describe.each(monitoredModels.map((one) => ({ ...one, name: one.model.name })))(
       const level = levels[property] as LevelName
       expect(verify(events, spec, { level, versions: 'sequential' }).verdict, strategy).toBe('violated')
       if (strategy === 'bfs')
-        expect(verify(events.slice(0, -1), spec, { level, versions: 'sequential' }).verdict).toMatch(/^(holds|inapplicable)$/)
+        expect(verify(events.slice(0, -1), spec, { level, versions: 'sequential', accept: ['no-reads', 'no-updates'] }).verdict).toMatch(
+          /^(holds|inapplicable)$/,
+        )
     }
   })
 
@@ -53,7 +55,7 @@ describe.each(monitoredModels.map((one) => ({ ...one, name: one.model.name })))(
       const violated = new Set(run.checkState(states.at(-1) ?? []).flatMap(({ property, kind }) => (kind === 'always' ? [property] : [])))
       const events = historyAlong(filled, steps, 'ops')
       for (const [property, level] of Object.entries(levels)) {
-        const { verdict } = verify(events, spec, { level, versions: 'sequential' })
+        const { verdict } = verify(events, spec, { level, versions: 'sequential', accept: ['no-reads', 'no-updates'] })
         // A monitor treats a history with nothing to check as valid.
         const expected = verdict === 'unknown' ? 'holds' : verdict
         expect(violated.has(property) ? 'violated' : 'holds').toBe(expected)

@@ -34,7 +34,12 @@ describe('the sessions monitor for a register', () => {
         for (const [i, event] of events.entries()) {
           value = applyEvent(monitor.events, value, event)
           if (event.type === 'invoke') continue
-          const { verdict } = verify(events.slice(0, i + 1), register, { level, versions: 'sequential', evidence: 'any' })
+          const { verdict } = verify(events.slice(0, i + 1), register, {
+            level,
+            versions: 'sequential',
+            evidence: 'any',
+            accept: ['no-reads', 'no-updates'],
+          })
           // The monitor treats a history with nothing to check as holding.
           const expected = verdict === 'unknown' || verdict === 'inapplicable' ? 'holds' : verdict
           expect(monitor.queries[question](value) === true ? 'holds' : 'violated').toBe(expected)

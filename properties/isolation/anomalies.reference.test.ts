@@ -28,7 +28,7 @@ import { type Kind, nameOfCycle, namesOfCycles } from './testing/reference-anoma
 import { observe } from './testing/reference-observations.ts'
 import { relationsOfKinds, type SharedDependency, sharedDependencies } from './testing/shared-dependencies.ts'
 import { parseTransactions } from './testing/written-transactions.ts'
-import { verifyIsolation } from './verify-isolation.ts'
+import { decideIsolation } from './verify-isolation.ts'
 
 const runs = effort(500)
 const seed = Number(process.env['FUZZ_SEED'] ?? 2026)
@@ -119,7 +119,7 @@ describe('reported anomalies', () => {
   ] as const)('match the reference for %s', (_, arbitrary, share) => {
     fc.assert(
       fc.property(arbitrary, (transactions) => {
-        const result = verifyIsolation(tableOf(transactions), { anomalies: true })
+        const result = decideIsolation(tableOf(transactions), { anomalies: true })
         const names = new Set(result.anomalies.map(({ name }) => name))
         for (const name of names) found.set(name, (found.get(name) ?? 0) + 1)
         const shared = sharedDependencies(transactions)
@@ -136,7 +136,7 @@ describe('reported anomalies', () => {
     let more = 0
     fc.assert(
       fc.property(transactionsArb({ kind: 'register', transactionsMax: 6 }), (transactions) => {
-        const result = verifyIsolation(tableOf(transactions), { anomalies: true, versions })
+        const result = decideIsolation(tableOf(transactions), { anomalies: true, versions })
         const shared = sharedDependencies(transactions, versions)
         expectTrueCycles(result, shared)
         expectCycles(new Set(result.anomalies.map(({ name }) => name)), transactions, shared)

@@ -8,13 +8,13 @@ import { transactionsArb } from './testing/generate.ts'
 import { referenceLevels } from './testing/reference.ts'
 import { listUnambiguousReadings } from './testing/unambiguous-readings.ts'
 import { parseTransactions } from './testing/written-transactions.ts'
-import { verifyIsolation } from './verify-isolation.ts'
+import { decideIsolation } from './verify-isolation.ts'
 
 const runs = effort(300)
 
 describe('registers that are rewritten with an earlier value', () => {
   const verdicts = (text: string, options?: TransactionTableOptions, neverWritten: 'violation' | 'ignored' = 'violation'): string[] =>
-    verifyIsolation(tableOf(parseTransactions(text), options), {
+    decideIsolation(tableOf(parseTransactions(text), options), {
       neverWritten,
       levels: ['serializable', 'strong-session-serializable', 'strict-serializable'],
     }).levels.map(({ verdict }) => verdict)
@@ -58,7 +58,7 @@ describe('registers that are rewritten with an earlier value', () => {
         const readings = listUnambiguousReadings(given, initial)
         fc.pre(given.some(({ status, steps }) => status === 'committed' && steps.some(({ f }) => f === 'write')))
         const expected = readings.map((reading) => referenceLevels(reading))
-        const { levels } = verifyIsolation(tableOf(given, { initial }), { levels: isolationLevels })
+        const { levels } = decideIsolation(tableOf(given, { initial }), { levels: isolationLevels })
         for (const { level, verdict } of levels) {
           if (verdict === 'inapplicable') continue
           const holding = expected.filter((each) => each[level]).length

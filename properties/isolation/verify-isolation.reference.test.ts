@@ -16,7 +16,7 @@ import { transactionsArb } from './testing/generate.ts'
 import { generateTransactions } from './testing/generate-large.ts'
 import { referenceLevels } from './testing/reference.ts'
 import { parseTransactions } from './testing/written-transactions.ts'
-import { verifyIsolation } from './verify-isolation.ts'
+import { decideIsolation } from './verify-isolation.ts'
 
 const runs = effort(300)
 
@@ -40,7 +40,7 @@ function hasKnownValue(steps: Transaction['steps']): boolean {
 /** Asserts that every applicable level matches the reference, and that every violation has an explanation. */
 function expectAgreement(transactions: readonly Transaction[], versions?: NonNullable<InferOptions['versions']>): Set<string> {
   const expected = referenceLevels(transactions, versions)
-  const result = verifyIsolation(tableOf(transactions), { levels: isolationLevels, ...(versions && { versions }) })
+  const result = decideIsolation(tableOf(transactions), { levels: isolationLevels, ...(versions && { versions }) })
   const checked = result.levels.filter(({ verdict }) => verdict !== 'inapplicable')
   const isKnown = transactions.some(({ status, steps }) => status === 'committed' && hasKnownValue(steps))
   const verdictOf = (level: IsolationLevel): string => (!isKnown ? 'unknown' : expected[level] ? 'holds' : 'violated')
@@ -128,7 +128,7 @@ function withMissingWrites(transactions: readonly Transaction[]): Transaction[] 
  */
 function expectVerdictsOfCompletions(transactions: readonly Transaction[]): boolean {
   const check = (some: readonly Transaction[], neverWritten: 'violation' | 'ignored'): readonly LevelResult[] =>
-    verifyIsolation(tableOf(some), { levels: isolationLevels, neverWritten }).levels
+    decideIsolation(tableOf(some), { levels: isolationLevels, neverWritten }).levels
   const format = ({ level, verdict }: LevelResult): string => `${level} ${verdict}`
   const completions = listCompletions(transactions)
   const expected = completions
@@ -202,7 +202,7 @@ describe('isolation levels', () => {
     fc.assert(
       fc.property(histories.both, (transactions) => {
         const untimed = transactions.map((transaction) => ({ ...transaction, began: null, ended: null }))
-        const { levels } = verifyIsolation(tableOf(untimed), { levels: isolationLevels })
+        const { levels } = decideIsolation(tableOf(untimed), { levels: isolationLevels })
         const inapplicable = levels.filter(({ verdict }) => verdict === 'inapplicable').map(({ level }) => level)
         const inRealTime = isolationLevels.filter((level) => /^strong-(?!session)|^strict-/.test(level))
         expect(inapplicable).toEqual(untimed.length === 0 ? inapplicable : inRealTime)
@@ -221,8 +221,8 @@ describe('isolation levels', () => {
     fc.assert(
       fc.property(parts, fc.constantFrom(...isolationLevels), options, (transactions, level, { neverWritten, versions, initial }) => {
         const table = tableOf(transactions, transactions.some(({ steps }) => steps.some(({ f }) => f === 'append')) ? {} : { initial })
-        const [alone] = verifyIsolation(table, { levels: [level], neverWritten, ...versions }).levels
-        const all = verifyIsolation(table, { levels: isolationLevels, neverWritten, ...versions }).levels
+        const [alone] = decideIsolation(table, { levels: [level], neverWritten, ...versions }).levels
+        const all = decideIsolation(table, { levels: isolationLevels, neverWritten, ...versions }).levels
         expect(alone?.verdict).toBe(all.find((one) => one.level === level)?.verdict)
       }),
       { numRuns: effort(2) * runs },
@@ -251,14 +251,14 @@ describe('isolation levels', () => {
   ])('hold on a partial history if they hold with some synthetic writers, when %s', (_, text) => {
     const transactions = parseTransactions(text)
     expectVerdictsOfCompletions(transactions)
-    const { levels } = verifyIsolation(tableOf(transactions), { levels: ['strong-monotonic-atomic-view'], neverWritten: 'ignored' })
+    const { levels } = decideIsolation(tableOf(transactions), { levels: ['strong-monotonic-atomic-view'], neverWritten: 'ignored' })
     expect(levels[0]?.verdict).toBe('holds')
   })
 
   it('reject reads of two different unwritten values, except for the three weakest levels', () => {
     const table = tableOf(parseTransactions('s1 0-1: r x 7, r x 8, w y 1'))
     const holding = isolationLevels.filter(
-      (level) => verifyIsolation(table, { levels: [level], neverWritten: 'ignored' }).levels[0]?.verdict === 'holds',
+      (level) => decideIsolation(table, { levels: [level], neverWritten: 'ignored' }).levels[0]?.verdict === 'holds',
     )
     const bases = new Set(holding.map((level) => meaningOf(level).base))
     expect([...bases]).toEqual(['read-uncommitted', 'read-committed', 'monotonic-atomic-view'])
@@ -268,7 +268,7 @@ describe('isolation levels', () => {
 describe('item cut isolation', () => {
   const holds = (transactions: readonly Transaction[]): [boolean, string | undefined] => [
     referenceLevels(transactions)['item-cut-isolation'],
-    verifyIsolation(tableOf(transactions), { levels: ['item-cut-isolation'] }).levels[0]?.verdict,
+    decideIsolation(tableOf(transactions), { levels: ['item-cut-isolation'] }).levels[0]?.verdict,
   ]
   const read = (value: number | number[] | null): Transaction['steps'][number] => ({ f: 'read', key: 'x', value })
   const history = (steps: Transaction['steps'], f: 'write' | 'append'): Transaction[] =>
@@ -305,7 +305,7 @@ it.each([
   ],
   ['a read that is ignored', 's1 0-1: r x 7', 'every operation of a committed transaction is ignored or has an unknown result'],
 ])('every level is unknown for a history with %s', (_, text, why) => {
-  const result = verifyIsolation(tableOf(parseTransactions(text)), { levels: isolationLevels, neverWritten: 'ignored' })
+  const result = decideIsolation(tableOf(parseTransactions(text)), { levels: isolationLevels, neverWritten: 'ignored' })
   const applicable = result.levels.filter(({ verdict }) => verdict !== 'inapplicable')
   expect(new Set(applicable.map(({ verdict }) => verdict))).toEqual(new Set(['unknown']))
   for (const { because } of applicable) expect(because).toMatchObject({ reason: expect.stringContaining(why) })
@@ -318,14 +318,14 @@ it.each([
   ['lists that are not empty', 's1 0-1: r x [1 2], a x 6\n s2 2-3: r x [1 2 6], r y [3], a x 7\n s1 4-5: r x [1 2 6 7]'],
 ])('pre-existing data violates no level when unwritten values are ignored: %s', (_, text) => {
   const verdicts = (neverWritten: 'ignored' | 'violation'): unknown =>
-    verifyIsolation(tableOf(parseTransactions(text)), { levels: ['strict-serializable'], neverWritten }).levels[0]?.verdict
+    decideIsolation(tableOf(parseTransactions(text)), { levels: ['strict-serializable'], neverWritten }).levels[0]?.verdict
   expect([verdicts('ignored'), verdicts('violation')]).toEqual(['holds', 'violated'])
 })
 
 it('an indeterminate transaction precedes nothing in real time, even if it has an end position', () => {
   const [first, ...others] = parseTransactions('s1 0-1: w x 1\n s2 2-3: r x nil\n s3 4-5: r x 1')
   const verdicts = (status: TransactionStatus): string[] =>
-    verifyIsolation(tableOf([{ ...(first as Transaction), status }, ...others]), {
+    decideIsolation(tableOf([{ ...(first as Transaction), status }, ...others]), {
       levels: ['strong-read-atomic', 'strong-causal', 'strong-prefix', 'strict-serializable'],
       anomalies: true,
     }).levels.map(({ verdict }) => verdict)
@@ -334,7 +334,7 @@ it('an indeterminate transaction precedes nothing in real time, even if it has a
 })
 
 it('rejects an unknown level and suggests a spelling', () => {
-  expect(() => verifyIsolation(tableOf([]), { levels: ['serialisable' as IsolationLevel] })).toThrow(
+  expect(() => decideIsolation(tableOf([]), { levels: ['serialisable' as IsolationLevel] })).toThrow(
     'unknown isolation level "serialisable"; did you mean "serializable"?',
   )
 })
@@ -344,15 +344,15 @@ describe('limits', () => {
   const applicable = isolationLevels.length
 
   it('every level is unknown at the least time limit', () => {
-    const result = verifyIsolation(registers, { levels: isolationLevels, timeMs: Number.MIN_VALUE })
+    const result = decideIsolation(registers, { levels: isolationLevels, timeMs: Number.MIN_VALUE })
     const limits = result.levels.map(({ verdict, because }) => because.kind === 'limit' && `${verdict}: ${because.limit}`)
     expect(limits).toEqual(Array.from({ length: applicable }, () => 'unknown: time'))
     expect(result).toMatchObject({ strongest: [], weakest: [], anomalies: [], anomaliesLimit: 'time' })
   })
 
   it.each([0.02, 0.2, 0.6])('verdicts reached within %s seconds agree with an unlimited check', (seconds) => {
-    const result = verifyIsolation(registers, { levels: isolationLevels, timeMs: 1000 * seconds })
-    const known = verifyIsolation(registers, { levels: ['snapshot-isolation', 'strict-serializable'] })
+    const result = decideIsolation(registers, { levels: isolationLevels, timeMs: 1000 * seconds })
+    const known = decideIsolation(registers, { levels: ['snapshot-isolation', 'strict-serializable'] })
     for (const { level, verdict } of known.levels) {
       const found = result.levels.find((one) => one.level === level)?.verdict
       expect(found === verdict || found === 'unknown').toBe(true)
@@ -360,7 +360,7 @@ describe('limits', () => {
   })
 
   it.each([0.1, 0.5])('a limit of %s MB gives unknown verdicts instead of an error', (megabytes) => {
-    const result = verifyIsolation(registers, { levels: isolationLevels, memoryBytes: megabytes * 2 ** 20 })
+    const result = decideIsolation(registers, { levels: isolationLevels, memoryBytes: megabytes * 2 ** 20 })
     const limits = new Set(result.levels.flatMap(({ because }) => (because.kind === 'limit' ? [because.limit] : [])))
     expect([...limits]).toEqual(['memory'])
   })
@@ -370,7 +370,7 @@ describe('limits', () => {
       [...generateTransactions({ kind: 'register', count: 8000, isolation: 'snapshot', keys: 10, stepsMax: 6 })].map(blind),
     )
     useSteppingClock(8)
-    const { levels } = verifyIsolation(hard, {
+    const { levels } = decideIsolation(hard, {
       levels: ['read-uncommitted', 'strong-session-snapshot-isolation'],
       timeMs: 500,
     })
@@ -379,7 +379,7 @@ describe('limits', () => {
 
   it('onStage reports each stage', () => {
     const stages = new Set<string>()
-    verifyIsolation(registers, { levels: ['causal', 'read-atomic'], anomalies: true, onStage: (stage) => stages.add(stage) })
+    decideIsolation(registers, { levels: ['causal', 'read-atomic'], anomalies: true, onStage: (stage) => stages.add(stage) })
     expect([...stages].map((stage) => stage.replace(/:.*/, ''))).toEqual(
       expect.arrayContaining(['dependency inference', 'search for dependency cycles', 'read-atomic']),
     )

@@ -45,7 +45,12 @@ describe('LinearizabilityStream', () => {
         const stream = new LinearizabilityStream(spec, { reading: { initial, fail: 'observed' } })
         for (const event of merged) stream.push(event)
         const decision = stream.end()
-        const whole = verify(merged, spec, { initial, reading: { fail: 'observed' }, algorithm: 'general' })
+        const whole = verify(merged, spec, {
+          initial,
+          reading: { fail: 'observed' },
+          algorithm: 'general',
+          accept: ['no-reads', 'no-updates'],
+        })
         verdicts.add(decision.verdict)
         expect(decision.verdict).toBe(whole.verdict)
         if (decision.verdict === 'violated') {

@@ -18,7 +18,7 @@ import {
   type ScanReferenceLevel,
   satisfiesByBruteForce,
 } from '../testing/scans-reference.ts'
-import { verifyIsolation } from '../verify-isolation.ts'
+import { decideIsolation } from '../verify-isolation.ts'
 
 const predicates: Readonly<Record<ScanCondition, Value>> = {
   all: true,
@@ -77,7 +77,7 @@ describe('histories with scans', () => {
       for (const base of bases)
         for (const order of ['none', 'real-time'] as const) {
           const level = levelNamed(base, order) as IsolationLevel
-          const { verdict } = verifyIsolation(table, { levels: [level] }).levels[0] ?? {}
+          const { verdict } = decideIsolation(table, { levels: [level] }).levels[0] ?? {}
           if (verdict === 'unknown' && base === 'repeatable-read' && history.initial.size > 0) continue
           const expected = satisfiesByBruteForce(history, base, order === 'real-time') ? 'holds' : 'violated'
           if (verdict !== expected) expect.fail(`${level} is ${verdict}, expected ${expected}: ${JSON.stringify(transactions)}`)
@@ -91,11 +91,11 @@ describe('histories with scans', () => {
     for (const history of generateHistories(2, 100)) {
       const transactions = convertHistory(history)
       const table = tableOf(transactions)
-      const checked = verifyIsolation(table, { levels: isolationLevels })
+      const checked = decideIsolation(table, { levels: isolationLevels })
       for (const result of checked.levels) {
         const { level, verdict } = result
         const context = `${level}: ${JSON.stringify(transactions)}`
-        const alone = verifyIsolation(table, { levels: [level] }).levels[0]?.verdict
+        const alone = decideIsolation(table, { levels: [level] }).levels[0]?.verdict
         if (alone !== 'unknown') expect(verdict, context).toBe(alone)
         if (verdict !== 'violated') continue
         const stronger = checked.levels.filter((other) => impliesWithScans(other.level, level) && other.verdict !== 'violated')

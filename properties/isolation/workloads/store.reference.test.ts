@@ -33,8 +33,8 @@ function workload<State>(
 const workloads: readonly Workload[] = [
   workload('bank', bankStore, (history) => verifyBank(history, { total: bankTotal }), hasWrongTotal),
   workload('counter', counterStore, verifyCounter, (history) => {
-    const { tooLow, tooHigh } = counterErrors(history)
-    return tooLow + tooHigh > 0
+    const { tooLow, tooHigh, impossible } = counterErrors(history)
+    return tooLow + tooHigh + impossible > 0
   }),
   workload('set', setStore, verifySet, (history) => {
     const counts = setOutcomes(history)
