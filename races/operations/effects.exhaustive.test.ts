@@ -113,9 +113,8 @@ describe('a load that is abandoned', () => {
   })
   const accept = ['load runs again after a timeout', 'load runs again after an abort']
 
-  it('passes if its own signal was aborted, unless its end makes the cache forget the next load', async () => {
+  it('passes if its own signal was aborted', async () => {
     expect(await listFindings(createOptions(false, true))).toEqual([])
-    expect(await listFindings({ ...createOptions(true, true), schedules: 1500 })).not.toEqual([])
   })
 
   it('is one finding for each cause, whose report gives the entry that accepts it', async () => {

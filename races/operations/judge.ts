@@ -49,6 +49,7 @@ export class ScenarioJudge {
   async findFailure(execution: ScenarioExecution, isWanted: (symptom: Symptom) => boolean): Promise<ScenarioFailure | null> {
     let symptom = listDirectSymptoms(execution).find(isWanted)
     for (const ignored = new Set<CallRecord>(); symptom === undefined; ) {
+      if (ignored.size === 0 && (await this.#isRightWithoutCancelled(execution))) return null
       const symptoms = await this.#nameRepeatedEffects(await this.#compare(execution, ignored), execution, ignored)
       const culprit = symptoms[0]?.culprit
       symptom = symptoms.find(isWanted)
@@ -90,6 +91,17 @@ export class ScenarioJudge {
     if (isReal) executor.patience = patience
     else this.#profile.forgetHangs()
     return isReal
+  }
+
+  /** Returns whether an order explains a run without all of its cancelled effects. That is quick, unlike refuting the run as it is. */
+  async #isRightWithoutCancelled(execution: ScenarioExecution): Promise<boolean> {
+    const { calls, steps, scenario } = execution
+    if (this.#plan.spec !== undefined || steps.invocations.every(({ cancelled }) => cancelled.length === 0)) return false
+    let reduced: ScenarioExecution | undefined
+    for await (const [cause, copy] of dropInterruptedEffects(execution, this.#profile)) if (cause === null) reduced = copy
+    if (reduced === undefined || calls.some(({ outcome }) => outcome === undefined)) return false
+    const history = listHistoryCalls(reduced, this.#plan, this.#profile, new Set())
+    return (await findOrder(reduced, history, this.#createSource(scenario))).kind === 'explained'
   }
 
   /**
@@ -184,12 +196,8 @@ export class ScenarioJudge {
       const descriptions = verdict.mismatches.map((mismatch) => describeMismatch(mismatch, execution))
       return sortBy(descriptions, [(symptoms) => symptoms.length, ([first]) => first?.text])[0] as Symptom[]
     }
-    if (verdict.kind === 'undecided') {
-      // Every order must be tried to refute a run, so one with a cancelled effect may get no further than this.
-      for await (const [cause, reduced] of dropInterruptedEffects(execution, this.#profile))
-        if (cause === null && (await findOrder(reduced, calls, this.#createSource(execution.scenario))).kind === 'explained') return []
-      this.undecided.add(execution.scenario)
-    } else if (createReference === undefined)
+    if (verdict.kind === 'undecided') this.undecided.add(execution.scenario)
+    else if (createReference === undefined)
       for (const { record, isResultUnknown } of calls)
         if (record.outcome === undefined && !isResultUnknown && !(await this.#profile.mayWait(record.call, verdict.witness.order)))
           return [
