@@ -86,7 +86,8 @@ export class UpdateResults {
     // Only these levels define the value that a write replaces.
     const isOrdered = result.level === 'linearizable' || result.level === 'sequential'
     const names = [...this.#informative.keys()].filter((f) => isOrdered || !this.#reportsExistence(f))
-    const suspects = this.#spec.access === null ? [] : names.filter((f) => this.#mayBePrevious(f, initial))
+    // The previous value of a cache may have expired.
+    const suspects = this.#spec.access === null || this.#spec.allowsMisses ? [] : names.filter((f) => this.#mayBePrevious(f, initial))
     const ignored = names.filter((f) => !isOrdered || result.verdict !== 'holds' || !suspects.includes(f))
     const untested = ignored.map((f) => `The values that ${f} returned were not checked. If they do not matter, return or record null.`)
     if (result.verdict !== 'holds' || suspects.length === 0) return { untested }
