@@ -69,7 +69,7 @@ async function searchCalls(given: GivenRaceOptions, callerFiles: readonly string
     const found = await new RaceSearch(options, executor, coverage).run(first).catch((error: unknown) => {
       if (!(error instanceof ElapsedTimeError)) throw error
       executor.clock.isMoving = executor.clock.hasMoved = false
-      coverage.untested.add(
+      coverage.assumptions.add(
         'Time stood still between steps, because the serial outcomes differ if it moves; give check or observe to let it move.',
       )
       return new RaceSearch(options, executor, coverage).run(first)

@@ -104,7 +104,8 @@ export interface RaceSearchResult extends SharedCheckResult {
   readonly exhausted: boolean
   /**
    * The first part of a search whose calls use servers or files: the orders of their operations, with prompt replies. If these are
-   * exhausted, a race can remain only through memory that the calls share. The other schedules also delay replies.
+   * exhausted, a race can remain only through memory that the calls share. The other schedules also delay replies. Like
+   * `exhausted`, the flag is also false if a part of the outcome was not compared.
    */
   readonly serverOrders?: { readonly schedules: number; readonly exhausted: boolean }
   /** The I/O whose order was not varied, such as `a socket to 127.0.0.1:27017`. */

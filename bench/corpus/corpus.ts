@@ -23,6 +23,7 @@ import { replayed } from './subjects/replayed.ts'
 import { replicas } from './subjects/replicas.ts'
 import { reportedLocks, reportedObjects, reportedPrograms } from './subjects/reported.ts'
 import { reportedPackages } from './subjects/reported-packages.ts'
+import { serviceObjects, servicePrograms } from './subjects/services.ts'
 import { stores } from './subjects/stores.ts'
 import { systems } from './subjects/systems.ts'
 import { workloads } from './subjects/workloads.ts'
@@ -33,8 +34,8 @@ import { listWorkloadCases } from './workload-cases.ts'
 const onNode: readonly CorpusCase[] = [
   ...[...locks, ...reportedLocks].flatMap(listLockCases),
   ...[...objects, ...reportedObjects].flatMap(listObjectCases),
-  ...[...racePrograms, ...handlers, ...applications, ...reportedPrograms].flatMap(listRaceCases),
-  ...[...packages, ...reportedPackages, ...classes].flatMap(listOperationsCases),
+  ...[...racePrograms, ...handlers, ...applications, ...reportedPrograms, ...servicePrograms].flatMap(listRaceCases),
+  ...[...packages, ...reportedPackages, ...classes, ...serviceObjects].flatMap(listOperationsCases),
   ...suiteCases,
   ...systems.flatMap((subject) => listSystemCases(subject)),
   ...workloads.flatMap(listWorkloadCases),

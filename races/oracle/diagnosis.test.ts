@@ -13,6 +13,7 @@ interface Case {
   /** The violation to diagnose. By default, only the results of the calls differ. */
   readonly violation?: SerialViolation
   readonly conflicts?: string[]
+  readonly log?: object[]
   readonly hasCheck?: boolean
   readonly retries?: boolean
   /** Whether `a` has crashed. */
@@ -38,6 +39,18 @@ const patterns = [
 
 it.each<[string, Case, boolean, string[]]>([
   ['a result that may be ignored', { results: { a: 'done', b: 2 }, passesWith: 'ignore' }, true, [ignore]],
+  [
+    'a result that follows a refused request, which must not be ignored',
+    { results: { a: 'done', b: 2 }, log: [{ call: 'b', text: 'POST /token', status: 400 }], passesWith: 'ignore' },
+    false,
+    ['b gets status 400 for POST /token'],
+  ],
+  [
+    "SQLite's generic error, which is no conflict",
+    { results: { a: 'done', b: { ...busy, code: 'SQLITE_ERROR' } }, passesWith: 'b' },
+    true,
+    [],
+  ],
   ['wrong data, which no ignored result excuses', { results: { a: 'done', b: 2 }, violation: major, passesWith: 'ignore' }, false, []],
   [
     'an error under check, where results cannot be ignored',
@@ -82,11 +95,12 @@ it.each<[string, Case, boolean, string[]]>([
 ])('diagnoses %s', async (_, given, hasRightData, remedies) => {
   const { results, violation = { kind: 'outcome', isMinor: true }, conflicts = [], hasCheck = false, retries = true, passesWith } = given
   const calls = Object.entries(results).map(([name, value]) => ({ name, outcome: { value } }))
-  const run = { calls, log: [], fault: given.hasCrashed ? { kind: 'crash', call: calls[0] } : undefined }
+  const run = { calls, log: given.log ?? [], fault: given.hasCrashed ? { kind: 'crash', call: calls[0] } : undefined }
   const diagnosis = await diagnose({ run, conflicts, outcome: createOutcome(results) } as unknown as RaceExecution, violation, {
     options: {} as AnyRaceOptions,
     rules: { calls: ['a', 'b'], hasCheck, retries, ignoresResults: false },
     patterns,
+    serialSteps: [],
     passesIgnoringResults: () => passesWith === 'ignore',
     passesWithConflicts: async (names) => String(names) === passesWith,
   })

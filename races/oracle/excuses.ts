@@ -5,7 +5,7 @@ import type { RaceOutcome } from './outcome.ts'
 import type { RaceOutcomePattern } from './outcome-pattern.ts'
 
 /** Runs the schedule again, and resolves to that run and whether it passes with the same steps. */
-export type Replay = () => Promise<[again: RaceExecution, hasPassed: boolean]>
+export type ScheduleRerun = () => Promise<[again: RaceExecution, hasPassed: boolean]>
 
 /** The replays in which a schedule must use the wrong fixture to be a race. A fair choice of two does that once in 16 million times. */
 const maxReplaysForFixtures = 24
@@ -18,7 +18,7 @@ const maxReplaysForFixtures = 24
 export async function findDisturbedTables(
   { run, outcome }: Pick<RaceExecution, 'run'> & { readonly outcome: RaceOutcome },
   patterns: readonly RaceOutcomePattern[],
-  replay: Replay,
+  replay: ScheduleRerun,
   maxReplays: number,
 ): Promise<string[]> {
   const tables = patterns.flatMap((pattern) => pattern.listTablesWithExtraRows(outcome))
@@ -38,7 +38,7 @@ export async function findDisturbedTables(
 export async function findFreeChoice(
   { run }: RaceExecution,
   scope: FixtureScope | undefined,
-  replay: Replay,
+  replay: ScheduleRerun,
 ): Promise<FixtureScope | undefined> {
   if (scope === undefined || run.log.some(({ request }) => request?.skipsLocked)) return scope
   for (let i = 0; i < maxReplaysForFixtures; i++) if ((await replay())[1]) return scope

@@ -40,8 +40,8 @@ export class RaceOutcomePattern {
   readonly outcome: RaceOutcome
   /** The paths of the fields that have holes. */
   readonly generated: Set<string> = new Set()
-  /** Whether a fraction other than a duration differs between the runs, as the level of a token bucket does if time moves. */
-  hasVaryingFraction = false
+  /** The paths of the fractions, other than durations, that differ between the runs, as the level of a token bucket does if time moves. */
+  readonly varyingFractions: Set<string> = new Set()
   readonly #ids: ReadonlySet<string>
   readonly #varying: VaryingFields | undefined
   /** The places of all values and names of the outcome, each before those within it. */
@@ -286,7 +286,7 @@ export class RaceOutcomePattern {
     const isMeasured = measuredField.test(place.field)
     const isDuration = isMeasured || durationField.test(place.field)
     const isVarying = !place.samples().stable.has(String(value))
-    this.hasVaryingFraction ||= isVarying && !isDuration && fraction.test(String(value))
+    if (isVarying && !isDuration && fraction.test(String(value))) this.varyingFractions.add(place.path)
     if (typeof value === 'number' && parts.every((part) => typeof part === 'string' || part.kind === 'id')) {
       if (isVarying && isDuration) {
         this.generated.add(place.path)

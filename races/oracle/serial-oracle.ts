@@ -40,7 +40,7 @@ import {
 } from './comparison.ts'
 import { type Diagnosis, diagnose } from './diagnosis.ts'
 import { isEffectName } from './effects.ts'
-import { findDisturbedTables, findFreeChoice, type Replay } from './excuses.ts'
+import { findDisturbedTables, findFreeChoice, type ScheduleRerun } from './excuses.ts'
 import { OracleFindings } from './findings.ts'
 import { type FirstUseWork, findFirstUseViolation, findLastingViolation, listFirstUseWork } from './first-use.ts'
 import type { FixtureScope } from './fixtures.ts'
@@ -415,6 +415,7 @@ export class SerialOracle {
       options: this.#options,
       rules: this.#rules,
       patterns: this.#listPatterns(),
+      serialSteps: [...this.#logs.values()].flat(),
       passesIgnoringResults: () => this.#compare(execution, { ...this.#rules, ignoresResults: true }) === null,
       passesWithConflicts: async (conflicts) =>
         (await this.#compareWithOmissions({ ...execution, conflicts }, { limitsObserve: true })) === null,
@@ -444,7 +445,7 @@ export class SerialOracle {
 
   /** Tries each reason why a run may differ from the serial runs so far, the cheapest first. Returns the difference if none applies. */
   async #seekExcuse(execution: OrderedExecution): Promise<SerialViolation | null> {
-    const replay: Replay = () => this.#replay(execution)
+    const replay: ScheduleRerun = () => this.#replay(execution)
     const outcome = this.#serial.restrict(execution.outcome)
     const patterns = this.#listPatterns().filter((pattern) => this.#rules.ignoresResults || pattern.compare(outcome).results.length === 0)
     const { disturbed } = this.#findings

@@ -48,6 +48,8 @@ export class SerialPatterns {
   fixtureScope: FixtureScope = 'all'
   /** The effects and files whose structure differs between runs of one serial order, so that only their number can be compared. */
   readonly counted: Set<string>
+  /** The paths of the fractions that vary while time stands still. */
+  readonly #randomFractions: Set<string> = new Set()
   /** Caches `ties` for the fields and the numbers of runs in its key. */
   #ties: (ResultTies & { readonly key: string }) | undefined
   readonly #executor: RaceExecutor
@@ -161,7 +163,7 @@ export class SerialPatterns {
       const pattern = addSample(repeated)
       // `check` lets time move, whatever an effect computes from it.
       const hasTimeMoved = !hasCheck && this.#executor.clock.hasMoved
-      if (hasTimeMoved && pattern.hasVaryingFraction) throw new ElapsedTimeError()
+      if (hasTimeMoved && !(await this.#areRandom(pattern.varyingFractions, repeat))) throw new ElapsedTimeError()
       const matchesPrevious = (scope?: FixtureScope): boolean => this.matches(pattern, previous, this.#ignoresResults, scope)
       if (!hasData || matchesPrevious()) return
       const scope = this.findPassingScope(matchesPrevious)
@@ -191,6 +193,31 @@ export class SerialPatterns {
         )
       }
       previous = repeated
+    }
+  }
+
+  /** Returns whether some fractions vary even if time stands still, as the price of a random fixture does. */
+  async #areRandom(paths: ReadonlySet<string>, repeat: () => Promise<RaceOutcome>): Promise<boolean> {
+    const areKnown = (): boolean => [...paths].every((path) => this.#randomFractions.has(path))
+    const outcomes: RaceOutcome[] = []
+    await this.#withStillClock(async () => {
+      while (!areKnown() && outcomes.length <= repetitionsPerRound) {
+        const outcome = await repeat()
+        outcomes.push(outcome)
+        for (const path of new RaceOutcomePattern(outcome, outcomes).varyingFractions) this.#randomFractions.add(path)
+      }
+    })
+    return areKnown()
+  }
+
+  async #withStillClock<T>(body: () => Promise<T>): Promise<T> {
+    const { clock } = this.#executor
+    const { isMoving } = clock
+    clock.isMoving = false
+    try {
+      return await body()
+    } finally {
+      clock.isMoving = isMoving
     }
   }
 
@@ -228,14 +255,8 @@ export class SerialPatterns {
     const known = candidates.filter(({ name }) => this.varying.get(name) !== undefined)
     if (this.widen(this.#selectDiffering(known, outcomes), false)) return true
     // A field that depends on elapsed time can still be compared if time stands still, so it must not count as varying.
-    const { clock } = this.#executor
-    const { isMoving } = clock
-    clock.isMoving = false
-    try {
-      return this.widen(await this.selectVarying(candidates, [], repeat), pattern.listCrossedPaths(previous).length > 0)
-    } finally {
-      clock.isMoving = isMoving
-    }
+    const varying = await this.#withStillClock(() => this.selectVarying(candidates, [], repeat))
+    return this.widen(varying, pattern.listCrossedPaths(previous).length > 0)
   }
 
   /**

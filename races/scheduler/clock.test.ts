@@ -141,6 +141,14 @@ describe('time between steps', () => {
     expect(await search(true)).toMatchObject({ exhausted: true, warnings: [], untested: [expect.stringContaining('Time stood still')] })
   })
 
+  it('keeps moving beside a random fraction', async () => {
+    let runs = 0
+    const setup = () => ({ price: 1.25 + ((runs++ * 37) % 101), times: [] as number[] })
+    const stamp = (shop: ReturnType<typeof setup>) => step().then(() => void shop.times.push(Date.now()))
+    const observe = ({ price, times }: ReturnType<typeof setup>) => ({ price, count: times.length })
+    expect((await checkRaces({ ...twice(setup, stamp), observe })).untested.join()).not.toContain('Time stood still')
+  })
+
   it('passes measured durations and countdowns', async () => {
     async function login(app: { count: number; expiresMs?: number }) {
       const [startMs, startUptimeMs] = [Date.now(), performance.now()]
