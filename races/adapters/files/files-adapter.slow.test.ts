@@ -153,8 +153,8 @@ describe('files', () => {
 
   it('says that it cannot compare a file whose content varies', async () => {
     let length = 0
-    const { warnings } = await checkRaces({ ...inDirectory((file) => writeFile(file, 'x'.repeat(++length))), schedules: 4 })
-    expect(warnings).toContainEqual(expect.stringContaining('not compared: the parts of file count.json'))
+    const { untested } = await checkRaces({ ...inDirectory((file) => writeFile(file, 'x'.repeat(++length))), schedules: 4 })
+    expect(untested).toContainEqual(expect.stringContaining('file count.json'))
   })
 
   it('finds that a crash can leave an empty file', async () => {

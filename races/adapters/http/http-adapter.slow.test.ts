@@ -353,8 +353,8 @@ describe('outgoing effects', () => {
     const url = await serve(answer)
     let length = 0
     const call = async () => void (await fetch(url, { method: 'POST', body: 'x '.repeat(++length) }))
-    const { warnings } = await checkRaces({ ...twice(call), observe: () => 0, separate: true })
-    expect(warnings).toEqual([expect.stringContaining('not compared: the parts of effect POST /.body')])
+    const { untested } = await checkRaces({ ...twice(call), observe: () => 0, separate: true })
+    expect(untested).toContainEqual(expect.stringContaining('effect POST /.body'))
   })
 
   it('counts requests with new idempotency keys separately', async () => {

@@ -184,7 +184,7 @@ export function describeReply({ name }: RedisRequest, reply: unknown): StepResul
 }
 
 /** Converts the buffers in a reply to strings. */
-export function decodeReply(reply: unknown): unknown {
+function decodeReply(reply: unknown): unknown {
   if (Array.isArray(reply)) return reply.map(decodeReply)
   if (reply instanceof Error) return `error: ${reply.message}`
   return Buffer.isBuffer(reply) ? decodeBytes(reply) : reply

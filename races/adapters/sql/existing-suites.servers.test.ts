@@ -288,7 +288,8 @@ for (const { name, skipNote, start, connect, serial } of clients)
 
     it('does not blame the calls if setup leaves a column that they overwrite', async () => {
       const set = (n: number) => async () => void (await query(`update stock set n = ${n} where item = 2`))
-      await expect(checkRaces({ setup: () => {}, calls: { a: set(1), b: set(2) } })).rejects.toThrow(/inconclusive.*not reset by setup/s)
+      const { untested } = await checkRaces({ setup: () => {}, calls: { a: set(1), b: set(2) } })
+      expect(untested.join()).toContain('not reset by setup')
     })
 
     it('tells a race from its fix while a table grows beyond 1,000 rows', async () => {
@@ -377,15 +378,16 @@ for (const { name, skipNote, start, connect, serial } of clients)
         return { setup, recover: addUsers }
       }
 
-      it.each([3, 4, 7])('is inconclusive, and still finds a race, if it does so in one of %i runs', async (period) => {
+      it.each([3, 4, 7])('says so in a pass, and still finds a race, if it does so in one of %i runs', async (period) => {
         const options = await disturb((run) => Number(run % period === 0))
-        await expect(checkRaces({ ...options, calls: twice(spend) })).rejects.toThrow(/inconclusive.*parallel test/s)
+        const { exhausted, untested } = await checkRaces({ ...options, calls: twice(spend) })
+        expect([exhausted, untested.join()]).toEqual([false, expect.stringContaining('parallel test')])
         expect((await raceOf(checkRaces({ ...options, calls: twice(spendRacily) }))).message).toMatch(/this schedule: .*credits: 9/)
       })
 
       it('names parallel tests in the report if they disturb every later run of a schedule', async () => {
         let isOverlapping = false
-        const options = await disturb((run) => Number(run === 2 || isOverlapping))
+        const options = await disturb((run) => Number(run === 3 || isOverlapping))
         let active = 0
         const call = async (user: string) => {
           isOverlapping = ++active > 1
