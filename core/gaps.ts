@@ -205,7 +205,7 @@ const kinds = {
   'not-reordered': {
     of: 'Races',
     when: 'the calls wait for I/O whose order the search does not control',
-    remedy: 'Wrap the function that performs it in controlled().',
+    remedy: 'Wrap an unknown client in controlled(); for a supported one, see docs/reference/race-clients.md#limits.',
   },
   'one-connection': {
     of: 'Races',

@@ -111,7 +111,12 @@ export class RunCaveats {
     const gaps = [...this.#gaps.list().gaps, ...this.#connections.listGaps()]
     const cause = `The order of this I/O was not controlled: ${[...this.uncontrolled].join(', ')}.`
     if (this.uncontrolled.size > 0)
-      gaps.push(createGap('not-reordered', { cause, remedy: `Wrap the function that performs it in ${this.#wrapper}().` }))
+      gaps.push(
+        createGap('not-reordered', {
+          cause,
+          remedy: `Wrap an unknown client's functions in ${this.#wrapper}(); for a supported one, see docs/reference/race-clients.md#limits.`,
+        }),
+      )
     const unseen = [...this.#unseen, ...alsoUnseen]
     const remedy = this.#options.observe === undefined ? 'Give check or observe.' : 'Give check.'
     if (unseen.length > 0) gaps.push(createGap('not-compared', { cause: `These writes were not compared: ${unseen.join(', ')}.`, remedy }))

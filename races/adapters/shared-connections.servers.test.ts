@@ -79,10 +79,10 @@ describe.skipIf(postgresSkipNote !== '')(`transactions on one connection${postgr
   it('are a gap of a system', async () => {
     const pool = createPool(1)
     const end = (sql: string) => (tx: pg.PoolClient) => tx.query(sql).finally(() => tx.release())
-    const system = defineSystem({
+    const system = defineSystem<void, pg.PoolClient>({
       model: 'transactions',
       guarantee: 'serializable',
-      start: () => pool.query('delete from kv'),
+      start: () => pool.query('delete from kv').then(() => {}),
       begin: () => pool.connect().then((tx) => tx.query('begin').then(() => tx)),
       read: async (tx, key) => (await tx.query('select v from kv where k = $1', [key])).rows[0]?.v,
       write: (tx, key, value) => tx.query('insert into kv values ($1, $2) on conflict (k) do update set v = $2', [key, value]),

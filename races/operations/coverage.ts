@@ -91,7 +91,8 @@ export class OperationsCoverage extends RunCaveats {
       ...judge.review.untested,
       ...timeouts,
       ...this.assumptions,
-      ...(this.#plan.check === undefined ? [] : describeVarying(judge)),
+      ...describeVarying(judge.varyingFields.texts),
+      ...(this.#plan.check === undefined ? [] : describeVarying(judge.varyingFields.numbers)),
       ...[...this.#duplicates.names].map(
         (name) =>
           `Whether ${name} may run twice at once with equal arguments, as it did although sequential calls need it once; if not, give it { effect: true }.`,
@@ -125,8 +126,10 @@ export class OperationsCoverage extends RunCaveats {
   #listGaps(judge: ScenarioJudge, findings: FindingSet): Gap[] {
     const gaps = this.listGaps()
     if (!this.isReplay && !this.#hasEvidence)
-      gaps.push(createGap('nothing-ran', { cause: noEvidence, remedy: 'Return their results, give observe or check, or use criticalSection().' }))
-    for (const cause of this.#plan.check === undefined ? describeVarying(judge) : [])
+      gaps.push(
+        createGap('nothing-ran', { cause: noEvidence, remedy: 'Return their results, give observe or check, or use criticalSection().' }),
+      )
+    for (const cause of this.#plan.check === undefined ? describeVarying(judge.varyingFields.numbers) : [])
       gaps.push(createGap('not-compared', { cause, remedy: 'Leave them out of the results and of observe, or give check.' }))
     if (!this.isReplay && this.#hasEvidence && !this.#hasOverlap && !this.#hasReference)
       gaps.push(createGap('no-overlap', { cause: 'No two calls overlapped, so no race was possible.' }))
@@ -143,8 +146,8 @@ export class OperationsCoverage extends RunCaveats {
   }
 }
 
-function describeVarying({ varyingFields }: ScenarioJudge): string[] {
-  return describeAny(varyingFields, (list) => `The parts of ${list} that vary between sequential runs were not compared.`)
+function describeVarying(fields: ReadonlySet<string>): string[] {
+  return describeAny(fields, (list) => `The parts of ${list} that vary between sequential runs were not compared.`)
 }
 
 /** Returns a sentence about the items, unless there are none. */

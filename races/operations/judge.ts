@@ -25,8 +25,8 @@ export interface ScenarioFailure {
 export class ScenarioJudge {
   /** The scenarios with a run that has too many orders to decide. */
   readonly undecided: Set<ObjectScenario> = new Set()
-  /** The names of the fields that differ between runs of one order, and so are not compared. */
-  readonly varyingFields: Set<string> = new Set()
+  /** The names of the fields that differ between runs of one order, and so are not compared. A lost update can hide in the numbers. */
+  readonly varyingFields: Record<'numbers' | 'texts', Set<string>> = { numbers: new Set(), texts: new Set() }
   /** The symptoms that have not recurred. */
   readonly unrepeatable: Set<string> = new Set()
   /** The merged caveats of the histories that a specification has passed. */
@@ -224,7 +224,8 @@ export class ScenarioJudge {
     const run = new SequentialRun(order, await this.#executor.runOrder(order))
     if (this.#isConfirming || this.#hasGeneratedValues) await run.repeat(this.#executor, this.#isConfirming)
     this.#hasGeneratedValues ||= run.hasGeneratedValues
-    for (const { name, isFraction } of run.varying.all) if (!isFraction) this.varyingFields.add(name.replace(/#\d+/, ''))
+    for (const { name, isFraction, isNumber } of run.varying.all)
+      if (!isFraction) this.varyingFields[isNumber ? 'numbers' : 'texts'].add(name.replace(/#\d+/, ''))
     return run
   }
 }
