@@ -7,7 +7,7 @@ import { clip, visible } from '../core/text/text.ts'
 import { findCause, findDeadlockVictim, type RaceCause } from './cause.ts'
 import { clipAtWord, formatBriefSchedule } from './format-schedule.ts'
 import { isEffectName } from './oracle/effects.ts'
-import { formatFixture } from './oracle/fixtures.ts'
+import { formatFixture, selectFixtures } from './oracle/fixtures.ts'
 import { formatDifference } from './oracle/format-outcome.ts'
 import { errorOf, type RaceOutcome } from './oracle/outcome.ts'
 import { isWithinPath, type OutcomeDifference } from './oracle/outcome-pattern.ts'
@@ -226,7 +226,9 @@ function describeDifferingPaths(report: RaceReport): string[] {
   const { problem, outcome } = report
   if (problem.kind !== 'outcome') return []
   return findClosestOrder(report).flatMap(({ order, pattern }) => {
-    const wrong = pattern.findWrongFixture(outcome)
+    // The names that the user has chosen say more than positions.
+    const named = { ...outcome, clock: { ...outcome.clock, fixtures: selectFixtures(outcome.clock.fixtures, 'returned') } }
+    const wrong = pattern.findWrongFixture(named) ?? pattern.findWrongFixture(outcome)
     if (wrong !== undefined)
       return visible(
         `Compared with "${order.join(', then ')}", ${wrong.path} holds ${formatFixture(wrong.actual)} instead of ${formatFixture(wrong.expected)}.`,

@@ -38,7 +38,9 @@ export class TestTransaction {
   /** Takes note of a finished run, and gives it the gap. */
   add(run: Run): void {
     const connections = [...(usersByRun.get(run)?.values() ?? [])]
-    this.#isShared ||= connections.some(({ calls, hasTestTransaction }) => hasTestTransaction && calls.size > 1)
+    // An error aborts the transaction, so that the statement of the next call may already fail to be prepared.
+    const mayHaveAborted = run.serverErrors.length > 0 && run.calls.length > 1
+    this.#isShared ||= connections.some(({ calls, hasTestTransaction }) => hasTestTransaction && (calls.size > 1 || mayHaveAborted))
     if (this.#isShared) run.addGap(gap)
   }
 

@@ -65,5 +65,5 @@ it('names the scenario of an endless loop, and ends the process', () => {
     const run = async (lock) => { while (lock.isHeld) await null; lock.isHeld = true; await task().finally(() => { lock.isHeld = false }) }
     await checkRaces({ setup: () => ({}), operations: { run } })`
   const { signal, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', program], { encoding: 'utf8' })
-  expect([signal, stderr]).toEqual(['SIGKILL', expect.stringMatching(/endless loop.*client 1: run\(\)\n +client 2: run\(\)/s)])
+  expect([signal, stderr]).toEqual(['SIGKILL', expect.stringMatching(/endless loop.*Two clients were each calling every operation/s)])
 })

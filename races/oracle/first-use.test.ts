@@ -72,6 +72,18 @@ it('reports a first run whose damage also fails the serial orders', async () => 
   await expect(search(load, { check: () => false })).rejects.toThrow('fails without concurrency')
 })
 
+it('reports a deadlock on locks that setup does not reset, but not a call that always hangs', { tags: 'slow' }, async () => {
+  const held = new Set<string>()
+  const hang = () => new Promise(() => {})
+  const lock = (name: string) => (held.has(name) ? hang() : held.add(name) && load())
+  async function lockBoth(name: string) {
+    for (const one of name === 'ann' ? 'xy' : 'yx') await lock(one)
+    held.clear()
+  }
+  expect((await raceOf(search(lockBoth))).message).toContain('deadlock')
+  await expect(search((name) => (name === 'ann' ? load().then(hang) : load()))).rejects.toThrow('fails without concurrency')
+})
+
 it('rejects a test whose first run uses up what the calls need', async () => {
   let coupons = 2
   await expect(search(async () => ({ status: coupons-- > 0 ? 200 : 410 }))).rejects.toThrow('succeeded at first, but is now refused')

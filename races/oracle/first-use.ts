@@ -78,14 +78,18 @@ export function findFirstUseViolation(
 }
 
 /**
- * Returns how the first run is wrong, if that is also why the serial run after it has failed. That is so if the first run got further before
- * it was stuck, or has repeated an operation that the serial run does not perform at all.
+ * Returns how the first run is wrong, if that is also why the serial run after it has failed. That is so if the call that begins the serial
+ * run got further in the first one before it was stuck, or if the first run has repeated an operation that the serial run lacks.
  */
 export function findLastingViolation(first: RaceExecution, serial: RaceExecution): SerialViolation | null {
-  const listOperations = ({ run }: RaceExecution): string[] =>
-    run.log.flatMap(({ text, request }) => (request === undefined ? [] : text.replace(/\w*\d\w*/g, '*')))
+  const listOperations = ({ run }: RaceExecution, name?: string): string[] =>
+    run.log.flatMap(({ call, text, request }) => (request === undefined || call !== (name ?? call) ? [] : text.replace(/\w*\d\w*/g, '*')))
+  const leader = serial.run.log[0]?.call
+  if (first.stuck.length > 0) {
+    const isEarlier = serial.stuck.includes(leader ?? '') && listOperations(serial, leader).length < listOperations(first, leader).length
+    return isEarlier ? { kind: 'stuck', calls: first.stuck } : null
+  }
   const later = new Set(listOperations(serial))
   const own = listOperations(first).filter((text) => !later.has(text))
-  if (first.stuck.length > 0) return own.length > 0 ? { kind: 'stuck', calls: first.stuck } : null
   return first.checkFailure !== null && new Set(own).size < own.length ? { kind: 'check', ...first.checkFailure } : null
 }

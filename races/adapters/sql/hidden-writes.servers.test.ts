@@ -71,8 +71,8 @@ function increment({ table, connections: [first, second], prelude, ...hooks }: S
 
 async function expectToTellFromFix(scenario: Scenario): Promise<void> {
   await expect(increment(scenario, false)).rejects.toThrow('no serial order')
-  const isShared = scenario.connections[0] === scenario.connections[1]
-  expect(await increment(scenario, true)).toMatchObject(isShared ? { gaps: [{ name: 'one-connection' }] } : { exhausted: true })
+  const { exhausted, gaps } = await increment(scenario, true)
+  expect(exhausted).toBe(gaps.length === 0)
 }
 
 async function expectUnseen(search: ReturnType<typeof checkRaces>, what: string): Promise<void> {

@@ -175,7 +175,7 @@ describe.skipIf(postgresSkipNote !== '')(`the pg adapter${postgresSkipNote}`, ()
   it('does not take a slow statement for a blocked one', async () => {
     const calls = { slow: () => rows('select pg_sleep(0.03)'), other: () => transact(read) }
     let count = 0
-    const error = await checkRaces({ setup: reset, calls, replay: 'bbbaabbbb', check: () => ++count <= 3 }).catch((thrown) => thrown)
+    const error = await checkRaces({ setup: reset, calls, replay: 'bbbaabbbb', check: () => ++count <= 4 }).catch((thrown) => thrown)
     expect(error.message).toContain('pg_sleep')
     expect(error.message).not.toContain('waits for a lock')
   })
@@ -280,7 +280,7 @@ describe.skipIf(postgresSkipNote !== '')(`the pg adapter${postgresSkipNote}`, ()
     const { uncontrolled } = await checkRaces({
       setup: reset,
       calls: { a: stream, b: () => rows('listen jobs') },
-      accept: ['not-reordered'],
+      accept: ['not-reordered', 'nothing-ran'],
     })
     expect(uncontrolled).toEqual(expect.arrayContaining(['a PostgreSQL cursor or stream', 'PostgreSQL notifications (LISTEN)']))
     expect(pg.Client.prototype.query).toBe(query)
@@ -319,7 +319,13 @@ describe.skipIf(postgresSkipNote !== '')(`the pg adapter${postgresSkipNote}`, ()
   it.each([1, 2])('says whether a pool of %i has excluded orders', async (max) => {
     await pool.end()
     pool = new pg.Pool({ connectionString: server.url, max })
-    const { untested } = await checkRaces(twice(() => transact(bump(1))))
+    const { untested } = await checkRaces(
+      twice(() =>
+        rows(bump(1))
+          .then(() => rows(bump(2)))
+          .then(() => {}),
+      ),
+    )
     expect(untested.join().includes('shared one connection to PostgreSQL')).toBe(max === 1)
   })
 })

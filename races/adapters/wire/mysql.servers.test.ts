@@ -85,7 +85,7 @@ describe.skipIf(mariadbSkipNote !== '')(`the MySQL protocol${mariadbSkipNote}`, 
   it('opens a connection of its own with MYSQL_PWD', async () => {
     vi.stubEnv('MYSQL_PWD', guarded.password)
     connect({ ...guarded, connectionLimit: 1 })
-    expect((await checkRaces(writeInOneOrder())).uncontrolled).toEqual([])
+    expect((await checkRaces({ ...writeInOneOrder(), accept: ['one-connection'] })).uncontrolled).toEqual([])
   })
 
   it("gives the server's reason if MYSQL_PWD is wrong", async () => {
