@@ -387,7 +387,7 @@ for (const { name, skipNote, start, connect, serial } of clients)
 
       it('names parallel tests in the report if they disturb every later run of a schedule', async () => {
         let isOverlapping = false
-        const options = await disturb((run) => Number(run === 4 || isOverlapping))
+        const options = await disturb((run) => Number(run === 3 || isOverlapping))
         let active = 0
         const call = async (user: string) => {
           isOverlapping = ++active > 1
