@@ -6,7 +6,7 @@ import type { Model } from '../../checker/index.ts'
 import { acceptGaps, type Caveats, describeOpenGaps, enforceFailOnWarning, printCaveats, summarize } from '../../core/caveats.ts'
 import { type AcceptOptions, acceptRule, type SharedCheckOptions, sharedOptionRules } from '../../core/check-options.ts'
 import { badOption, isUserError, thrownText, UserError } from '../../core/errors.ts'
-import { createGap, type Gap, getGapKind } from '../../core/gaps.ts'
+import { type Gap, getGapKind } from '../../core/gaps.ts'
 import { launcher } from '../../core/launcher.ts'
 import { suggest } from '../../core/names.ts'
 import { validateOptions } from '../../core/options.ts'
@@ -183,6 +183,9 @@ function listCaveats(
     gaps: verdict === 'holds' ? [...(runner.kind.listGaps?.() ?? []), ...listBlindSpots(runner)] : [],
     untested: [
       ...(verdict === 'holds' ? [...listUninterrupted(runner.profile), ...listSharedState(runner.profile), ...listUntriedStarts()] : []),
+      ...(verdict === 'holds' && runner.fallbackReason !== undefined
+        ? [`The clients ran in real time, because the system failed under the scheduler's control: ${runner.fallbackReason}.`]
+        : []),
       ...omitted.map(({ name, reason }) => `${name}: ${reason}`),
     ],
     warnings: [...(hasAbandonedReplay ? [abandonedReplayWarning] : []), ...(runner.kind.listWarnings?.() ?? [])],
@@ -190,10 +193,8 @@ function listCaveats(
 }
 
 /** Uncontrolled I/O is no gap here, since the catalogue orders the operations of the clients itself. */
-function listBlindSpots({ caveats, fallbackReason: reason }: SystemCheck['runner']): Gap[] {
-  if (reason === undefined) return caveats.listGaps().filter((gap) => getGapKind(gap) === 'one-connection')
-  const cause = `The clients ran in real time, because the system failed under the scheduler's control: ${reason}.`
-  return [createGap('not-reordered', { cause, remedy: 'Connect the clients directly to the server, without a pooler.' })]
+function listBlindSpots({ caveats }: SystemCheck['runner']): Gap[] {
+  return caveats.listGaps().filter((gap) => getGapKind(gap) === 'one-connection')
 }
 
 /** Returns sentences about the operations that no schedule could interrupt. */

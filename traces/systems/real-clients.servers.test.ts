@@ -244,7 +244,6 @@ it('falls back to real time, and says so, if a lease follows the clock of anothe
   }).check({ only: 'late-release', schedules: 1 })
   expect(result, result.text).toMatchObject({
     verdict: 'holds',
-    warnings: [expect.stringContaining('ran in real time')],
-    untested: [expect.stringContaining('were not interrupted'), expect.stringContaining('share connections')],
+    untested: ['were not interrupted', 'share connections', 'ran in real time'].map((part) => expect.stringContaining(part)),
   })
 })

@@ -49,7 +49,7 @@ describe.skipIf(programs === null)(`PostgreSQL replication${programs === null ? 
     ['a stale read', /stale read: client 1 read null/],
     ['reads that go backwards over two replicas', /read null, the initial value, after it had read\s+1/],
     ['an acknowledged write that a failover loses', /^reproduced: acknowledged write 1 is lost$/],
-    ['a write whose predecessor a failover loses', /reordered writes: server 1 did not find 1 /],
+    ['a write whose predecessor a failover loses', /reordered writes: server 1 did not find 1\b/],
     ['two sides that accept writes', /server 0 acknowledged write 1 and server 1 write 2, but neither has the other's write/],
     ['a write that is acknowledged by its primary alone', /^reproduced: acknowledged write 1 is lost$/],
     ['a wait for acknowledgements that is given up', /^reproduced: acknowledged write 1 is lost$/],

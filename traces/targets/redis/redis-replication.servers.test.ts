@@ -25,7 +25,7 @@ describe.skipIf(missing !== null)(`Redis replication${missing === null ? '' : ` 
     ['a stale read', undefined, /stale read: client 1 read null/],
     ['reads that go backwards over two replicas', undefined, /read null, the initial value, after it had read\s+1/],
     ['an acknowledged write that a failover loses', undefined, /^reproduced: acknowledged write 1 is lost$/],
-    ['a write whose predecessor a failover loses', undefined, /reordered writes: server 1 did not find 1 /],
+    ['a write whose predecessor a failover loses', undefined, /reordered writes: server 1 did not find 1\b/],
     ['two sides that accept writes', undefined, /server 0 acknowledged write 1 and server 1 write 2, but neither has the other's write/],
     ['a read of a write that has too few acknowledgements', undefined, /the register would need two values at once/],
     ['a write with enough acknowledgements that is lost', undefined, /^reproduced: acknowledged write 1 is lost$/],
