@@ -180,7 +180,6 @@ class RaceSearch {
       throw error
     }
     await recheck()
-    const { violation, work } = this.#oracle.judgeFirstRun(first)
     let found = replay === undefined ? undefined : await this.#replayWithLeftovers(parseReplay(replay) as string)
     if (found === undefined) {
       if (replay !== undefined) this.#coverage.abandonReplay()
@@ -191,13 +190,15 @@ class RaceSearch {
         found = (await this.#withLeftovers(async (late) => addCounts(early, await late.#explore(first.run)))) ?? early
     }
     if ('problem' in found) return found
-    if (violation !== null) {
+    const suspected = this.#oracle.judgeFirstRun(first)
+    if (suspected.violation !== null || suspected.work.length > 0) {
       const again = await this.#attempt({ choose: chooseOldest }, { startsTogether: first.run.startsTogether })
-      if (again === null) return this.#reportFirstUse(first, violation)
-      // The schedule is an ordinary race, and so no concern of a replay of another.
-      if (found.samples !== undefined) return this.#explain({ ...again, schedules: this.#schedules + 1 })
+      // If the schedule fails again, it is an ordinary race, and so no concern of the replay of another.
+      if (again !== null && found.samples !== undefined) return this.#explain({ ...again, schedules: this.#schedules + 1 })
+      const { violation, work } = this.#oracle.judgeFirstRun(first, this.#last)
+      if (again === null && violation !== null) return this.#reportFirstUse(first, violation)
+      this.#coverage.addFirstUse(work)
     }
-    this.#coverage.addFirstUse(work)
     return { ...(await this.#coverage.conclude(found, found.oracle)), ...(found.samples !== undefined && { samples: found.samples }) }
   }
 

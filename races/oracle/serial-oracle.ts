@@ -253,10 +253,17 @@ export class SerialOracle {
     await this.#runner.run(this.#rules.calls, [])
   }
 
-  /** Returns why the first run of a search is a race, or `null`, and the work that only it has done. */
-  judgeFirstRun(execution: RaceExecution): { readonly violation: SerialViolation | null; readonly work: readonly FirstUseWork[] } {
+  /**
+   * Returns why the first run of a search is a race, or `null`, and the work that only it has done.
+   * @param again a later run of the same schedule. Its work is normal too, such as an insertion that a conflict undoes.
+   */
+  judgeFirstRun(
+    execution: RaceExecution,
+    again?: RaceExecution,
+  ): { readonly violation: SerialViolation | null; readonly work: readonly FirstUseWork[] } {
     const first = { ...execution, outcome: this.#serial.restrict(execution.outcome) }
     const serial = this.serialOutcomes.map(({ pattern, log }) => ({ outcome: pattern.outcome, log }))
+    if (again !== undefined) serial.push({ outcome: this.#serial.restrict(again.outcome), log: again.run.log })
     const work = listFirstUseWork({ outcome: first.outcome, log: first.run.log }, serial)
     return { violation: findFirstUseViolation(first, work, this.#serial.list(), this.#rules), work }
   }
