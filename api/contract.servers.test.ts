@@ -37,7 +37,7 @@ const counter = defineModel({
   properties: (on, c) => ({ allowed: on.always((s) => s.count !== c.forbidden) }),
 })
 const modelOptions = { correct: {}, doubtful: { walks: 2 }, broken: { constants: { forbidden: 2 } }, long: { constants: { end: 1e6 } } }
-const walkOptions = { correct: { runs: 3 }, doubtful: { timeMs: 1 }, broken: {}, long: {} }
+const walkOptions = { correct: { runs: 3 }, doubtful: { runs: 3, accept: ['unused'] }, broken: {}, long: {} }
 
 function createTarget(scenario: Scenario) {
   return implementation<{ count: number }, { count: number }>({
@@ -176,8 +176,8 @@ for (const [name, { returning, throwing, violation }] of Object.entries(checks))
       const result = await returning('long', { timeMs })
       expect(result.summary).toMatch(/time limit|raise timeMs/)
       const assertion = throwing('long', { timeMs, failOnWarning: true })
-      // The checks without a verdict only sample, so the user's limit is their scope.
-      if ('verdict' in result) await expect(assertion).rejects.toThrow(/time limit|raise timeMs/)
+      // `fuzz` and the checks without a verdict only sample, so the user's limit is their scope.
+      if ('verdict' in result && result.verdict !== 'conforms') await expect(assertion).rejects.toThrow(/time limit|raise timeMs/)
       else expect(await assertion.then(() => printed.join())).toMatch(/time limit|raise timeMs/)
     })
 

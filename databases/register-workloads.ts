@@ -1,7 +1,6 @@
 /** The workloads of single operations. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { clock } from '../core/clock.ts'
-import { seeded } from '../core/random.ts'
 import { type RecordingClient, recorder } from '../histories/recording/recorder.ts'
 import type { History } from '../properties/index.ts'
 import { targetTimeoutMs } from '../servers/timeout.ts'
@@ -14,9 +13,10 @@ export async function runOperations(context: WorkloadContext, update: 'write' | 
   const [keys, record] = [await createKeys(2), recorder()]
   const processes = Array.from({ length: clientCount }, () => record.client())
   await runClients(context, (client, index) => {
-    const [random, process] = [seeded(index), processes[client.id] as RecordingClient]
-    const key = keys[random(keys.length)] as string
-    if (random(2) === 0)
+    const process = processes[client.id] as RecordingClient
+    // The first draws from consecutive seeds are correlated, so that chance would read one key and update the other.
+    const key = keys[index % keys.length] as string
+    if (Math.floor(index / keys.length) % 2 === 1)
       return process.call('read', null, async () => (await readNumber(context, client, key)) ?? (update === 'add' ? 0 : null), { key })
     return update === 'write'
       ? process.call('write', index + 1, async () => void (await client.send(statements.write(key, index + 1))), { key })

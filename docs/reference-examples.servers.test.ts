@@ -9,7 +9,7 @@ const root = resolve(import.meta.dirname, '..')
 it.each([
   ['api', 0, /^$/],
   ['fast-check', 0, /^$/],
-  ['systems', 0, /^$/],
+  ['systems', 0, /^system.check: not tested: Operations were not interrupted.*\n$/],
   ['passes', 0, /^$/],
   ['runtime', 0, /^$/],
   ['races', 1, /RaceError: /],

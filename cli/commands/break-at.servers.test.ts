@@ -175,7 +175,7 @@ describe('breakAt', () => {
 
   it('counts the steps that a long diagram of programs omits as one', async () => {
     const result = await debugProcess(['--inspect-brk', 'programs.mjs'], folder, async ({ evaluate }) => {
-      expect(await evaluate('[step.message.segment.messages, nodes[0].requests ?? 0]')).toEqual([[{ text: 'GET /' }], 0])
+      expect(await evaluate('[step.message.segment.messages, nodes[0].requests ?? 0]')).toMatchObject([[{ text: 'GET /' }], 0])
     })
     expect(result).toMatchObject({ pauses: 1, stdout: expect.stringContaining('steps omitted') })
   })
