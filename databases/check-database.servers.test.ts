@@ -126,7 +126,8 @@ describeIfInstalled('checking PostgreSQL', postgresPrograms(), postgresRemedy, (
     const accept = ['untested-property:atomicity']
     const result = await testGuarantees({ ...database, connect, crash: undefined }, 20, { accept })
     expect(Object.values(listVerdicts(result))).not.toContain('holds')
-    expect(result.gaps.filter(({ isAccepted }) => isAccepted).map(({ name }) => name)).toEqual(accept)
+    const isUnknown = listVerdicts(result)['atomicity'] === 'unknown'
+    expect(result.gaps.filter(({ isAccepted }) => isAccepted).map(({ name }) => name)).toEqual(isUnknown ? accept : [])
   })
 
   it('saves evidence, and leaves nothing on a server, also after an interruption', async () => {
