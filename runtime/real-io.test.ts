@@ -15,7 +15,7 @@ function searchWith(work: () => unknown) {
     await work()
     await controlled(async () => {})()
   }
-  return checkRaces({ setup: () => {}, calls: { call, other: () => {} }, check: () => true })
+  return checkRaces({ setup: () => {}, calls: { call, other: () => {} }, check: () => true, accept: ['not-reordered'] })
 }
 
 it('names a read of a file that was opened earlier, even if it finishes before the event loop turns', async () => {

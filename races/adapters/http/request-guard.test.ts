@@ -115,7 +115,7 @@ it.each([true, false])('refuses a request of HTTP/2 if its session is new (%s) o
   const { seen, url } = await serve((handler) => http2.createServer(handler as never))
   const connect = () => http2.connect(url).on('error', () => {})
   const open = isNew ? undefined : connect()
-  if (open !== undefined) await text(open.request().end())
+  if (open !== undefined) await once(open.request().end().resume(), 'close')
   await expect(search(async () => text((open ?? connect()).request({ ':method': 'POST' }).end()))).rejects.toThrow(refusal)
   await text(connect().request().end())
   expect(seen).toMatchObject({ methods: isNew ? ['GET'] : ['GET', 'GET'], sockets: { length: isNew ? 1 : 2 } })
