@@ -80,7 +80,7 @@ async function searchCalls(given: GivenRaceOptions, callerFiles: readonly string
 
 /** Runs the calls in lockstep. That is the first run of a search; see first-use.ts. It also opens connections and loads modules. */
 function runTogether(executor: RaceExecutor, { separate }: AnyRaceOptions): Promise<RaceExecution> {
-  return executor.execute({ choose: chooseOldest }, { startsTogether: !separate })
+  return executor.execute({ choose: chooseOldest }, { startsTogether: !separate, isFirstUse: true })
 }
 
 interface FailedExecution {
@@ -203,9 +203,11 @@ class RaceSearch {
   }
 
   #reportFirstUse(execution: RaceExecution, problem: RaceProblem): RaceReport {
-    return this.#report({ execution, problem }, 1, [
+    const report = this.#report({ execution, problem }, 1, [
       'Only the first run in a process fails so, because setup does not reset what the calls initialize on first use. If that is not part of the test, initialize it before the search.',
     ])
+    // The first run has no stored data to show beside that of the serial orders.
+    return (this.#options.check ?? this.#options.observe) ? report : { ...report, serial: [] }
   }
 
   /**

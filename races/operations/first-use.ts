@@ -18,7 +18,7 @@ If that is not part of the test, initialize it before the search.`
 /** Runs two clients in lockstep, each of which calls every operation. */
 export function runTogether(executor: ScenarioExecutor): Promise<ScenarioExecution> {
   const calls = executor.plan.operations.map((operation) => createCall(operation))
-  return executor.runScenario(createScenario({ clients: [calls, calls] }), { choose: chooseOldest }, { locates: true })
+  return executor.runScenario(createScenario({ clients: [calls, calls] }), { choose: chooseOldest }, { locates: true, isFirstUse: true })
 }
 
 /**

@@ -4,9 +4,9 @@
  * call's start step, and the response arrives in the step that writes it. That loses a schedule only if both the client and the handler
  * access shared variables in that one step.
  *
- * A request is sent before its handler is known, so handlers are learned, and only in the first run, so that schedules repeat.
+ * A request is sent before its handler is known, so handlers are learned, and only in the first serial run, so that schedules repeat.
  */
-import type { RunCall } from '../../scheduler/run.ts'
+import type { Run, RunCall } from '../../scheduler/run.ts'
 
 export class StepMerger {
   #isLearning = true
@@ -32,8 +32,12 @@ export class StepMerger {
     if (isFromApplication) this.#applicationRequests.add(request)
   }
 
-  stopLearning(): void {
-    this.#isLearning = false
+  endRun({ settings }: Run): void {
+    if (!settings.isFirstUse) this.#isLearning = false
+    if (!this.#isLearning) return
+    this.#requests.clear()
+    this.#applicationRequests.clear()
+    this.#initialRequests.length = 0
   }
 
   reachesApplication(request: string): boolean {
