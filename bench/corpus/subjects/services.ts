@@ -1,20 +1,17 @@
 /** The mistakes of ten services, rebuilt with generated IDs, timestamps and random fixtures. Each fix follows its report. */
 import { randomUUID } from 'node:crypto'
 import { readFile, rename, writeFile } from 'node:fs/promises'
-import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { advanceClock, controlled, criticalSection, fallible, uniqueNumber } from 'counterpoint/races'
 import { Redis } from 'ioredis'
+import Database from 'libsql'
 import { MongoClient } from 'mongodb'
 import mysql from 'mysql2/promise'
 import { seeded } from '../../../core/random.ts'
 import { createSchema, defineOptions, type RaceProgram } from '../../../races/programs/testing/program.ts'
 import type { OperationsSubject } from '../operations-cases.ts'
-import type { Untyped } from '../releases.ts'
 import { resetFolder } from './folder.ts'
 
-/** The synchronous client on which `@libsql/client` is built. */
-const Database: Untyped = createRequire(createRequire(import.meta.url).resolve('@libsql/client'))('libsql')
 const close = async (): Promise<void> => {}
 
 /**
@@ -132,7 +129,7 @@ const nestedTransaction: RaceProgram = {
   servers: [],
   symptom: /within a transaction/,
   async open(variant) {
-    async function setup(): Promise<{ db: Untyped; file: string; tails: Map<string, Promise<unknown>> }> {
+    async function setup(): Promise<{ db: Database.Database; file: string; tails: Map<string, Promise<unknown>> }> {
       const file = join(resetFolder(), 'transcript')
       await writeFile(file, 'hello')
       const db = new Database(':memory:')
