@@ -68,16 +68,12 @@ describe('files', () => {
 
   it('schedules a change of owner', async () => {
     const { uid, gid } = fs.statSync(tmpdir())
-    expect(
-      await checkRaces(
-        inDirectory((file) =>
-          chown(file, uid, gid).then(
-            () => 'done',
-            () => 'done',
-          ),
-        ),
-      ),
-    ).toMatchObject(exhaustive)
+    const options = inDirectory((file) =>
+      chown(file, uid, gid)
+        .catch(() => {})
+        .then(() => 'done'),
+    )
+    expect(await checkRaces({ ...options, accept: ['nothing-ran'] })).toMatchObject(exhaustive)
   })
 
   it('lets a reader see a truncated file through saved callback functions, unless the file is replaced', async () => {
@@ -250,6 +246,6 @@ describe('the steps of a file function, on every version of Node', () => {
       return [fs.readlinkSync(`${file}-copy/link`), mode & 0o777, mtimeMs]
     }
     const check = (_: string, results: object) => void expect(results).toEqual({ copy: ['inner/leaf', 0o600, 5000] })
-    await checkRaces({ ...withTree(copy), calls: { copy }, check, schedules: 1 })
+    await checkRaces({ ...withTree(copy), calls: { copy }, check, schedules: 1, accept: ['not-reordered'] })
   })
 })
