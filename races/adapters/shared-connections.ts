@@ -6,7 +6,7 @@
  * those of other calls, since single operations can be queued in any order. If whole transactions wait for the only connection of a pool,
  * they never overlap at all.
  */
-import { promiseHooks } from 'node:v8'
+import v8 from 'node:v8'
 import { createGap, type Gap } from '../../core/gaps.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { listCallerFiles } from '../../runtime/caller-files.ts'
@@ -57,7 +57,7 @@ class ClientWaits {
       if (isInfrastructure(findCreator(listCallerFiles(init, 6)) ?? '')) this.#pending.set(promise, call)
     }
     const settled = (promise: Promise<unknown>): unknown => this.#pending.delete(promise)
-    this.stop = probeHost().hasAsyncHooks ? (promiseHooks.createHook({ init, settled }) as () => void) : () => {}
+    this.stop = probeHost().hasAsyncHooks ? (v8.promiseHooks.createHook({ init, settled }) as () => void) : () => {}
     run.on('end', this.stop)
     run.on('release', this.stop)
   }

@@ -35,13 +35,18 @@ export function listFirstUseWork(first: RunDigest, serial: readonly RunDigest[])
 function groupWork({ outcome, log }: RunDigest): Map<string, string[]> {
   const groups = new Map<string, string[]>()
   const add = (kind: string, content: unknown): unknown =>
-    getOrMake(groups, kind, () => []).push(JSON.stringify(content).replace(/(?=[\w:.-]{8})[\w:.-]*\d[\w:.-]*/g, '*'))
+    getOrMake(groups, kind, () => []).push(maskWords(JSON.stringify(content), /[\w:.-]{8,}/g))
   for (const [name, payloads] of Object.entries(outcome.state).filter(([one]) => isEffectName(one)))
-    for (const payload of elementsOf(payloads) ?? []) add(name.replace(/(?<=\/)(?!v\d+\b)[^/]*(\d|[\w-]{20})[^/]*/g, '*'), [name, payload])
+    for (const payload of elementsOf(payloads) ?? []) add(maskWords(name, /(?<=\/)(?!v\d+\b)[^/]+/g), [name, payload])
   for (const { text, request, error, isEmpty, rowCount } of log)
     if (request?.kind === 'table' && request.isInsert && error === undefined && !isEmpty && rowCount !== 0)
       add(`an insertion into ${request.writes}`, text)
   return groups
+}
+
+/** Replaces the words that may be generated, which are those that have a digit or are long. */
+function maskWords(text: string, words: RegExp): string {
+  return text.replace(words, (word) => (word.length >= 20 || /\d/.test(word) ? '*' : word))
 }
 
 /** Returns how the first run is wrong, or `null`. */
@@ -83,7 +88,7 @@ export function findFirstUseViolation(
  */
 export function findLastingViolation(first: RaceExecution, serial: RaceExecution): SerialViolation | null {
   const listOperations = ({ run }: RaceExecution, name?: string): string[] =>
-    run.log.flatMap(({ call, text, request }) => (request === undefined || call !== (name ?? call) ? [] : text.replace(/\w*\d\w*/g, '*')))
+    run.log.flatMap(({ call, text, request }) => (request === undefined || call !== (name ?? call) ? [] : maskWords(text, /\w+/g)))
   const leader = serial.run.log[0]?.call
   if (first.stuck.length > 0) {
     const isEarlier = serial.stuck.includes(leader ?? '') && listOperations(serial, leader).length < listOperations(first, leader).length

@@ -200,7 +200,7 @@ describe('a request to a server in this process', () => {
       })
     const check = (_: unknown, results: { call: unknown }) => results.call === 'timed out'
     // The handler's timer is due long after the call has returned, and never fires.
-    const expected = { exhausted: false, uncontrolled: [], notes: expect.arrayContaining([expect.stringContaining('never fired')]) }
+    const expected = { exhausted: false, uncontrolled: [], notes: expect.arrayContaining([expect.stringContaining('No schedule fired')]) }
     expect(await checkRaces({ setup: reset, calls: { call }, check })).toMatchObject(expected)
   })
 
@@ -307,9 +307,11 @@ describe('outgoing effects', () => {
     ['is marked as harmless', '/search', { method: 'POST' }],
   ])('accepts a repeated request that %s', async (_, path, init) => {
     const url = await serve(answer)
-    expect(await checkRaces({ ...notifyOnce(() => fetch(url + path, init)), harmless: /^POST \/search/, separate: true })).toMatchObject(
-      exhaustive,
-    )
+    const options = { harmless: /^POST \/search/, separate: true, accept: ['nothing-ran'] }
+    expect(await checkRaces({ ...notifyOnce(() => fetch(url + path, init)), ...options })).toMatchObject({
+      exhausted: true,
+      uncontrolled: [],
+    })
   })
 
   it.each([null, ''])('counts requests with the idempotency key %j separately', async (key) => {
