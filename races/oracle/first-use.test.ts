@@ -21,12 +21,15 @@ function search(use: (name: string) => Promise<unknown>, options: object = {}) {
   return checkRaces({ setup: () => ({ visits: 0 }), calls: { ann: call('ann'), bob: call('bob') }, ...judge, ...options })
 }
 
-it.each([{}, { check: () => true }, { observe: undefined }])('reports an effect that is repeated on first use, with %o', async (options) => {
-  let client: object | undefined
-  const { message } = await raceOf(search(async () => (client ??= await register()), options))
-  expect(message).toContain('the calls repeat effect register on first use')
-  expect(message).toContain(onlyFirst)
-})
+it.each([{}, { check: () => true }, { observe: undefined }])(
+  'reports an effect that is repeated on first use, with %o',
+  async (options) => {
+    let client: object | undefined
+    const { message } = await raceOf(search(async () => (client ??= await register()), options))
+    expect(message).toContain('the calls repeat effect register on first use')
+    expect(message).toContain(onlyFirst)
+  },
+)
 
 it('passes an effect that occurs once, or once for each user, and says how far it was tested', async () => {
   let client: Promise<object> | undefined
