@@ -10,7 +10,10 @@ import { verdictReport } from './verdict-report.ts'
 
 const writeSkew = (): ReportDocument =>
   verdictReport(
-    verifyTransactionsFile(resolve(import.meta.dirname, '../../examples/write-skew.edn'), { file: 'write-skew.edn' }),
+    verifyTransactionsFile(resolve(import.meta.dirname, '../../examples/write-skew.edn'), {
+      file: 'write-skew.edn',
+      levels: ['serializable'],
+    }),
     'counterpoint verify write-skew.edn',
   )
 
