@@ -54,8 +54,10 @@ export class ChangedTables {
   readonly #writers: Map<SqliteConnection, boolean> = new Map()
   readonly #databases: WatchedDatabase[] = []
   readonly #inserts: Set<ParsedSql> = new Set()
-  /** The labels of the tables that the first run changed. They are in every snapshot, so that a run without changes has an empty entry. */
+  /** The labels of the tables that the first serial run changed. They are in every snapshot, so that a run without changes has an empty entry. */
   #regular: ReadonlySet<string> | undefined
+  /** Those that the concurrent run before it changed. Unless `setup` resets them, the next run may only write the same values. */
+  #changedAtFirst: readonly string[] = []
 
   beginRun(): void {
     this.#connections.clear()
@@ -116,7 +118,8 @@ export class ChangedTables {
           if (changes?.size !== 0 || this.#regular?.has(label)) state[label] = changes ?? '<dropped>'
         }
       })
-    this.#regular ??= new Set(Object.keys(state))
+    if (run.settings.isFirstUse) this.#changedAtFirst = Object.keys(state)
+    else this.#regular ??= new Set([...this.#changedAtFirst, ...Object.keys(state)])
     return state
   }
 

@@ -22,7 +22,10 @@ export function sqliteAdapter(environment: AdapterEnvironment): AdapterSession {
     },
     restore: async () => void (await Promise.all(clients.map((client) => client.restore?.()))),
     endAttempt: async (call) => void (await Promise.all(clients.map((client) => client.endAttempt?.(call)))),
-    endRun: async (run) => void (await Promise.all(clients.map((client) => client.endRun?.(run)))),
+    endRun: async (run) => {
+      await Promise.all(clients.map((client) => client.endRun?.(run)))
+      if (run.settings.isFirstUse) await tables.snapshot(run)
+    },
     snapshot: (run) => tables.snapshot(run),
   }
 }
