@@ -55,8 +55,13 @@ const every = [`{${folders.join(',')}}/**/*.test.ts`]
 const heavy = ['reference', 'exhaustive', 'servers', 'browser'] as const
 /** The example projects cannot use our tags, so their tests run with the exhaustive ones. */
 const examples = 'examples/**/+([a-z0-9-]).test.ts'
-/** These files get a process of their own: they reload modules, load nock, or import Vite, which is slow under the CLI's module hooks. */
-const isolated = ['checker/fake-timers.test.ts', 'cluster/second-copy.test.ts', 'build/repository.test.ts']
+/** These files get a process of their own: they reload modules, replace an export, load nock, or import Vite, which is slow under the CLI's module hooks. */
+const isolated = [
+  'checker/fake-timers.test.ts',
+  'cli/commands/check-product.test.ts',
+  'cluster/second-copy.test.ts',
+  'build/repository.test.ts',
+]
 const slowIsolated = ['races/adapters/http/mock-socket.slow.test.ts']
 
 /** Run half of each generated test's cases by default, since the fixed seed repeats the same cases in every run. `.ci/run all` raises it. */
