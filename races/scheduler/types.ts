@@ -112,7 +112,7 @@ export interface OutgoingEffect {
   }>
 }
 
-/** What an operation asks for. Unlike a footprint, it names only the data itself, and no locks, related tables or whole servers. */
+/** The request of an operation. Unlike a footprint, it names only the data itself, and no locks, related tables or whole servers. */
 export interface StepRequest {
   readonly kind: 'table' | 'key' | 'file' | 'url' | 'function'
   readonly reads: readonly string[]

@@ -56,7 +56,7 @@ export class ChangedTables {
   readonly #inserts: Set<ParsedSql> = new Set()
   /** The labels of the tables that the first serial run changed. They are in every snapshot, so that a run without changes has an empty entry. */
   #regular: ReadonlySet<string> | undefined
-  /** Those that the concurrent run before it changed. Unless `setup` resets them, the next run may only write the same values. */
+  /** The labels of the tables that the concurrent first run changed. Unless `setup` resets them, later runs may leave them unchanged. */
   #changedAtFirst: readonly string[] = []
 
   beginRun(): void {
