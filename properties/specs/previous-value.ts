@@ -2,7 +2,7 @@
 import type { Value } from '../../core/value.ts'
 import { noArgument } from '../signature.ts'
 import { defineSpec, type Operation, type Outcome, type Spec } from '../spec.ts'
-import { compareAndSet, compareAndSetSignature } from './register.ts'
+import { compareAndSet, compareAndSetSignature, isRefusedCompareAndSet } from './register.ts'
 
 /** Applies a read. It accepts `""` for a missing key, which is what Go clients return. */
 function read(value: Value, _: Value, { output }: Operation): Outcome<Value> {
@@ -42,5 +42,6 @@ export const swapKeyValue: Spec<Value> = defineSpec<Value>({
   // Porcupine's format starts keys as "".
   normalize: (initial) => (initial === '' ? null : initial),
   observers: ['get', 'read'],
+  changesNothing: isRefusedCompareAndSet,
   results: ['put', 'write', 'swap', 'delete'],
 })
