@@ -2,10 +2,12 @@
  * Finds the **outer variables** of a model: those that its functions, and the user's functions that they reach, name outside themselves.
  * Their values can be saved, compared and restored. The insides of libraries are left alone.
  */
+
 import { types } from 'node:util'
+import type { Closure, ClosureInspector, Setter } from '../../core/closures.ts'
 import { calls } from '../language/calls/call.ts'
+import { isUserFile } from '../language/calls/source-location.ts'
 import { isReference } from '../values/classes.ts'
-import type { Closure, ClosureInspector, Setter } from './closures.ts'
 
 export interface OuterVariable {
   readonly name: string
@@ -60,7 +62,7 @@ export class OuterVariables {
     const saved = new Map<unknown, SavedValue | null>()
     const assigned = new Set<string>()
     for (const holder of functions) {
-      if (!inspector.isUserCode(holder)) continue
+      if (!this.#isUserCode(holder)) continue
       const source = Function.prototype.toString.call(holder)
       for (const [, ...groups] of source.matchAll(assignments)) for (const name of groups.join().match(/[\w$]+/g) ?? []) assigned.add(name)
       const named = this.#listNamed(holder, source)
@@ -120,6 +122,11 @@ export class OuterVariables {
     return scope === undefined ? initial.value : scope[name]
   }
 
+  /** Returns whether a function is defined in a user's file, and not in a library, in Node or in this package. */
+  #isUserCode(f: Closure): boolean {
+    return isUserFile(this.#inspector.findScriptUrl(f))
+  }
+
   /** Lists the variables that a function names. A module stands for the exports that it names, as in the `db_1.rows` of a compiler. */
   #listNamed(holder: Closure, source: string): (readonly [name: string, value: unknown])[] {
     const scopes = this.#inspector.readScopes(holder)
@@ -144,7 +151,7 @@ export class OuterVariables {
       if (isClosure(object)) functions.add(object)
       if (!isReference(object) || types.isProxy(object) || object === calls) continue
       const owner: unknown = isClosure(object) ? object : Object.getPrototypeOf(object)?.constructor
-      const isOwn = isClosure(owner) && this.#inspector.isUserCode(owner)
+      const isOwn = isClosure(owner) && this.#isUserCode(owner)
       if (isOwn) for (const method of listMethods(owner)) functions.add(method)
       if (!isOwn && !isBuiltInContainer(object, owner)) continue
       const isPrivate = isOwn && hasPrivateMembers(owner)
@@ -154,7 +161,7 @@ export class OuterVariables {
       const own = readContents(object, fields)
       const members = [...[...own.properties, ...(fields ?? [])].map(([, member]) => member), ...own.entries.flat()]
       // A library's factory has made such a record, and keeps the rest of its data in closures.
-      if (!isOwn && own.properties.some(([, member]) => isClosure(member) && !this.#inspector.isUserCode(member))) continue
+      if (!isOwn && own.properties.some(([, member]) => isClosure(member) && !this.#isUserCode(member))) continue
       size += members.length + (isPrivate ? privateFieldsSize : 0)
       if (size > limit) return null
       if (!(isClosure(object) && members.length === 0)) contents.set(object, own)

@@ -6,11 +6,11 @@
  * and rejects the model only if the results differ. It leaves the variables with their last values.
  */
 
+import { ClosureInspector } from '../../core/closures.ts'
 import { isUserError, UserError } from '../../core/errors.ts'
 import { joinWithAnd } from '../../core/text/quantities.ts'
 import { calls } from '../language/calls/call.ts'
 import type { Program } from '../language/program.ts'
-import { ClosureInspector } from './closures.ts'
 import { listParts, type ModelPart, type SampledStep, sampleSteps } from './dependence.ts'
 import { rejectHiddenMessages } from './hidden-messages.ts'
 import { type OuterVariable, OuterVariables, type SavedValue } from './variables.ts'

@@ -85,3 +85,30 @@ it('tells fixtures apart that setup stores under their IDs', async () => {
   const calls = { buy: (app: ReturnType<typeof setup>) => logIn(ann).then(() => app.orders.push(current)), browse: () => logIn(bob) }
   await raceOf(checkRaces({ setup, calls, observe: (app) => app.orders }))
 })
+
+it('tells apart the IDs that setup keeps only in variables', async () => {
+  let ann = ''
+  let bob = ''
+  let current = ''
+  let notes: object[] = []
+  const check = (isShared: boolean) =>
+    checkRaces({
+      setup() {
+        ;[ann, bob, current, notes] = [randomUUID(), randomUUID(), '', []]
+      },
+      calls: {
+        async write() {
+          current = ann
+          await pause()
+          notes.push({ userId: isShared ? current : ann })
+        },
+        async browse() {
+          current = bob
+          await pause()
+        },
+      },
+      observe: () => notes,
+    })
+  expect((await raceOf(check(true))).message).toContain("observed.userId holds setup's ID bob instead of setup's ID ann.")
+  expect(await check(false)).toMatchObject({ exhausted: true, warnings: [] })
+})

@@ -1,8 +1,10 @@
 /**
- * Names the values that `setup` returns, and the IDs that it stores. Two fixtures may differ only in generated values, such as their IDs.
- * Only their names then show that a schedule has changed the wrong one, or stored a reference to it.
+ * Names the values that `setup` returns, and the IDs that it stores or keeps in variables. Two fixtures may differ only in generated values,
+ * such as their IDs. Only their names then show that a schedule has changed the wrong one, or stored a reference to it.
  */
+
 import { types } from 'node:util'
+import { type Closure, readVariables } from '../../core/closures.ts'
 import type { Run } from '../scheduler/run.ts'
 import { readInitialData } from './initial-data.ts'
 
@@ -12,7 +14,7 @@ export type Fixtures = ReadonlyMap<string, string>
 /** The fixtures that a comparison tells apart. The order of the stored ones may be random while that of the returned ones is not. */
 export type FixtureScope = 'all' | 'returned' | 'none'
 
-/** Begins the name of a fixture that is known only by the order in which `setup` has stored it. */
+/** Begins the name of a fixture that `setup` does not return. It is known by its variable, or by the order in which it was stored. */
 const storedPrefix = '<stored> '
 /** The most stored fixtures of one table or kind. */
 const maxStored = 20
@@ -54,6 +56,33 @@ function* listMembers(value: object): Generator<readonly [name: unknown, member:
     else yield [name, member]
 }
 
+/** The variables around `setup` that hold other values in each run, as `ann` does after `ann = randomUUID()`. */
+export class SetupVariables {
+  readonly #setup: Closure
+  /** The fixtures of each variable after the first `setup`, as JSON. */
+  #first: ReadonlyMap<string, string> | undefined
+  /** The variables that differ between the first two runs. Reading is slow, so the others are not read again. */
+  #changing: readonly string[] | undefined
+
+  constructor(setup: Closure) {
+    this.#setup = setup
+  }
+
+  /** Adds the fixtures in these variables to those that `setup` has just returned. */
+  addFixtures(returned: Fixtures): Fixtures {
+    if (this.#changing?.length === 0) return returned
+    const variables = readVariables(this.#setup)
+    const found = (this.#changing ?? Object.keys(variables)).map((name) => [name, [...listFixtures({ [name]: variables[name] })]] as const)
+    if (this.#first === undefined) {
+      this.#first = new Map(found.map(([name, fixtures]) => [name, JSON.stringify(fixtures)]))
+      return returned
+    }
+    this.#changing ??= found.flatMap(([name, fixtures]) => (this.#first?.get(name) === JSON.stringify(fixtures) ? [] : name))
+    const kept = found.flatMap(([name, fixtures]) => (this.#changing?.includes(name) ? fixtures : []))
+    return new Map([...returned, ...kept.map(([path, text]) => [storedPrefix + path, text] as const)])
+  }
+}
+
 /**
  * Adds the IDs that `setup` has stored, each named by its position among those of its kind.
  * @param sent the IDs in the traffic of `setup`
@@ -91,7 +120,7 @@ export function containsWord(text: string, word: string): boolean {
 
 /** Returns the name by which a report refers to a fixture. */
 export function formatFixture(path: string): string {
-  if (path.startsWith(storedPrefix)) return `setup's ID ${path.slice(storedPrefix.length)}`
   const name = path.replace(/#\d+$/, '')
+  if (name.startsWith(storedPrefix)) return `setup's ID ${name.slice(storedPrefix.length)}`
   return name === '' ? 'the result of setup' : `setup's ${name}`
 }

@@ -2,7 +2,7 @@
  * Installs hooks that the functions of `node:fs` call with their arguments, also through references that were saved earlier. Node 26 has
  * these hooks for its virtual file system, which is not public, so the inspector has to find them.
  */
-import type { Runtime } from 'node:inspector'
+import { readVariables } from '../../../core/closures.ts'
 import type { Patches } from '../../../runtime/patches.ts'
 
 /**
@@ -31,35 +31,6 @@ export function installFileHooks(patches: Patches, hooks: FileHooks): void {
 
 /** Reads the variable `vfsState` from the closure of a function of `node:fs` that libraries do not replace. */
 function findRegistry(): HookRegistry | undefined {
-  if (!process.features.inspector) return undefined
-  const inspector = process.getBuiltinModule('node:inspector')
-  const session = new inspector.Session()
-  // A session in the same thread answers synchronously.
-  const post = <Reply>(method: string, parameters: object): Reply | undefined => {
-    let reply: Reply | undefined
-    session.post(method, parameters, (_, result) => {
-      reply = result as Reply | undefined
-    })
-    return reply
-  }
-  const readMember = (object: Runtime.RemoteObject | undefined, name: string): Runtime.RemoteObject | undefined => {
-    const reply = post<Runtime.GetPropertiesReturnType>('Runtime.getProperties', { objectId: object?.objectId, ownProperties: true })
-    return [...(reply?.result ?? []), ...(reply?.internalProperties ?? [])].find((member) => member.name === name)?.value
-  }
-  session.connect()
-  try {
-    const start = post<Runtime.EvaluateReturnType>('Runtime.evaluate', {
-      expression: "process.getBuiltinModule('node:fs')._toUnixTimestamp",
-    })
-    const variable = ['[[Scopes]]', '0', 'vfsState'].reduce(readMember, start?.result)
-    // The inspector returns only descriptions, so the object is handed over on a module. Test runners have globals of their own.
-    post('Runtime.callFunctionOn', {
-      objectId: variable?.objectId,
-      functionDeclaration: "function () { process.getBuiltinModule('node:inspector').hookRegistry = this }",
-    })
-    return Reflect.get(inspector, 'hookRegistry')
-  } finally {
-    Reflect.deleteProperty(inspector, 'hookRegistry')
-    session.disconnect()
-  }
+  const start = Reflect.get(process.getBuiltinModule('node:fs'), '_toUnixTimestamp')
+  return readVariables(start).vfsState as HookRegistry | undefined
 }

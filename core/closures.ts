@@ -1,8 +1,7 @@
 /** Reads and assigns the variables of closures through V8's inspector. A session on its own thread is synchronous, and opens no port. */
 
 import type { Runtime, Session } from 'node:inspector'
-import { getOrMake } from '../../core/get-or-make.ts'
-import { isUserFile } from '../language/calls/source-location.ts'
+import { getOrMake } from './get-or-make.ts'
 
 export type Closure = (...given: never[]) => unknown
 export type Setter = (value: unknown) => void
@@ -17,6 +16,16 @@ const boxExpression = `process.getBuiltinModule('node:inspector')['${handOver}']
 interface PrivateProperties {
   /** The private fields, and the accessors, which have no value. */
   readonly privateProperties?: readonly { readonly name: string; readonly value?: unknown }[]
+}
+
+/** Returns the current values of the variables around a function, without the global ones. There are none without an inspector. */
+export function readVariables(f: Closure): Readonly<Record<string, unknown>> {
+  const inspector = ClosureInspector.open()
+  try {
+    return Object.assign({}, ...(inspector?.readScopes(f).reverse() ?? []))
+  } finally {
+    inspector?.close()
+  }
 }
 
 export class ClosureInspector {
@@ -49,13 +58,12 @@ export class ClosureInspector {
     this.#session.disconnect()
   }
 
-  /** Returns whether a function is defined in a user's file, and not in a library, in Node or in this package. */
-  isUserCode(f: Closure): boolean {
+  /** Returns the URL of the script that defines a function, or '' if it has none or shares it with this package, as in a bundle. */
+  findScriptUrl(f: Closure): string {
     const script = this.#findScript(f)
-    // A bundler may have put this package into the user's file.
-    if (script === undefined || script === this.#findScript(ClosureInspector.open)) return false
+    if (script === undefined || script === this.#findScript(ClosureInspector.open)) return ''
     if (!scriptUrls.has(script)) this.#withDebugger(() => {})
-    return isUserFile(scriptUrls.get(script) ?? '')
+    return scriptUrls.get(script) ?? ''
   }
 
   /** Returns copies of the scopes around a function, innermost first and without the global one. */
