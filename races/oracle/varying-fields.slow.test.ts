@@ -161,6 +161,14 @@ it.each([
         (value) => value || 1 + (draw() % 4),
       ),
   ],
+  [
+    'a count that is joined to a random number',
+    () =>
+      updateTwice(
+        () => ({ value: '0:0' }),
+        (value) => `${Number.parseInt(value, 10) + 1}:${draw()}`,
+      ),
+  ],
 ])('does not pass a lost update of %s', async (_, search) => {
   await expect(search()).rejects.toThrow(/^Race: |the gap not-compared/)
 })

@@ -39,8 +39,10 @@ export interface FieldVariation {
 }
 
 /** A word includes the punctuation between digits, because all parts of a time such as `12:59:59` change together. */
-const wordSource = String.raw`[a-zA-Z\d]+(?:(?<=\d)[^a-zA-Z\d\s]\d[a-zA-Z\d]*)*`
-const words = new RegExp(`(${wordSource})`)
+const compoundWords = /([a-zA-Z\d]+(?:(?<=\d)[^a-zA-Z\d\s]\d[a-zA-Z\d]*)*)/
+const simpleWords = /([a-zA-Z\d]+)/
+/** Matches a word that begins with a decimal number, a time or a date. Other punctuation joins unrelated parts, as in `count:nonce`. */
+const oneQuantity = /^\D*(\d+([.,]\d+)+|\d{1,2}:\d\d(?!\d)|\d{1,4}([:/-])\d{1,2}\3\d)/
 /** The number of consecutive runs from which a counter or a unique value is recognized. */
 const minRuns = 4
 /** The number of characters from which a fraction is too long to be an amount, such as a price. */
@@ -50,6 +52,8 @@ const minFractionLength = 13
 export class FieldSamples {
   /** The words and whole values that occur in every run. */
   readonly stable: ReadonlySet<string>
+  /** Matches and captures a word of this field. */
+  readonly wordPattern: RegExp
   /** The words of each run, apart from IDs and times. */
   readonly #words: readonly (readonly string[])[]
   readonly #runs: readonly (readonly Scalar[])[]
@@ -57,13 +61,14 @@ export class FieldSamples {
   /** @param split splits a value of the run with this index */
   constructor(runs: readonly (readonly Scalar[])[], split: (value: Scalar, run: number) => TextParts) {
     this.#runs = runs
-    this.#words = runs.map((values, run) =>
-      values.flatMap((value) =>
-        joinLiterals(split(value, run)).flatMap((part) =>
-          typeof part === 'string' ? part.split(words).filter((_, i) => i % 2 === 1) : [],
-        ),
-      ),
+    const texts = runs.map((values, run) =>
+      values.flatMap((value) => joinLiterals(split(value, run)).filter((part) => typeof part === 'string')),
     )
+    const listWords = (pattern: RegExp): string[][] =>
+      texts.map((parts) => parts.flatMap((part) => part.split(pattern).filter((_, i) => i % 2 === 1)))
+    const isJoined = (word: string): boolean => /[^a-zA-Z\d]/.test(word) && !oneQuantity.test(word)
+    this.wordPattern = listWords(compoundWords).flat().some(isJoined) ? simpleWords : compoundWords
+    this.#words = listWords(this.wordPattern)
     const sets = runs.map((values, run) => new Set([...values.map(String), ...(this.#words[run] ?? [])]))
     this.stable = new Set([...(sets[0] ?? [])].filter((word) => sets.every((set) => set.has(word))))
   }
@@ -137,7 +142,7 @@ export function maskVaryingWords(
   value: Scalar,
   parts: TextParts,
   field: Pick<FieldVariation, 'isUnique' | 'isWhole' | 'isFraction' | 'shapes'>,
-  { stable }: FieldSamples,
+  { stable, wordPattern }: FieldSamples,
   isKey: boolean,
 ): TextParts {
   const { isUnique, isWhole, isFraction, shapes } = field
@@ -149,7 +154,7 @@ export function maskVaryingWords(
   if (isWhole || typeof value !== 'string') return varies(String(value)) ? [createHole(String(value), '[^]*')] : parts
   return joinLiterals(parts).flatMap((part) =>
     typeof part === 'string'
-      ? part.split(words).map((text, i) => (i % 2 === 1 && varies(text) ? createHole(text, wordSource) : text))
+      ? part.split(wordPattern).map((text, i) => (i % 2 === 1 && varies(text) ? createHole(text, wordPattern.source.slice(1, -1)) : text))
       : part,
   )
 }
