@@ -10,7 +10,7 @@ import { memoize, sortBy, uniqBy } from '../core/collections.ts'
 import { getOrMake } from '../core/get-or-make.ts'
 import { clip, visible } from '../core/text/text.ts'
 import { clipAtWord, isShortened, listSteps } from './format-schedule.ts'
-import type { SerialOutcome } from './oracle/serial-oracle.ts'
+import type { SerialOutcome } from './oracle/serial-orders.ts'
 import { conflicts, type Footprint } from './scheduler/footprint.ts'
 import type { RaceLogEntry, StepRequest } from './scheduler/types.ts'
 

@@ -13,7 +13,8 @@ import { searchOperations } from './operations/search.ts'
 import { type AnyRaceOptions, type GivenRaceOptions, type RaceSearchResult, resolveRaceOptions } from './options.ts'
 import { LastingRefusalError } from './oracle/lasting-refusals.ts'
 import { respectsPrecedences } from './oracle/real-time-order.ts'
-import { type RaceProblem, SerialFailure, SerialOracle } from './oracle/serial-oracle.ts'
+import { type RaceProblem, SerialOracle } from './oracle/serial-oracle.ts'
+import { SerialFailure } from './oracle/serial-orders.ts'
 import { ElapsedTimeError } from './oracle/serial-patterns.ts'
 import { describeRace, RaceError, type RaceFailure, type RaceReport, type RaceTimeline } from './report.ts'
 import { hasAdoptedWork, rawContext } from './scheduler/context.ts'
@@ -169,10 +170,10 @@ class RaceSearch {
 
   async #search(first: RaceExecution): Promise<RaceSearchResult | RaceReport> {
     const { replay } = this.#options
-    const recheck = (): Promise<void> => this.#oracle.recheckSuccesses(first, () => runTogether(this.#executor, this.#options))
+    const recheck = (): Promise<void> => this.#oracle.orders.recheckSuccesses(first, () => runTogether(this.#executor, this.#options))
     try {
-      await this.#oracle.warmUp()
-      await this.#oracle.runSerialOrders()
+      await this.#oracle.orders.warmUp()
+      await this.#oracle.orders.runAll()
     } catch (error) {
       const problem = error instanceof SerialFailure ? error.traceTo(first) : null
       if (problem !== null) return this.#reportFirstUse(first, problem)
@@ -190,12 +191,12 @@ class RaceSearch {
         found = (await this.#withLeftovers(async (late) => addCounts(early, await late.#explore(first.run)))) ?? early
     }
     if ('problem' in found) return found
-    const suspected = this.#oracle.judgeFirstRun(first)
+    const suspected = this.#oracle.review.judgeFirstRun(first)
     if (suspected.violation !== null || suspected.work.length > 0) {
       const again = await this.#attempt({ choose: chooseOldest }, { startsTogether: first.run.startsTogether })
       // If the schedule fails again, it is an ordinary race, and so no concern of the replay of another.
       if (again !== null && found.samples !== undefined) return this.#explain({ ...again, schedules: this.#schedules + 1 })
-      const { violation, work } = this.#oracle.judgeFirstRun(first, this.#last)
+      const { violation, work } = this.#oracle.review.judgeFirstRun(first, this.#last)
       if (again === null && violation !== null) return this.#reportFirstUse(first, violation)
       this.#coverage.addFirstUse(work)
     }
@@ -215,31 +216,38 @@ class RaceSearch {
    * only search, since one that cleans up would erase the traces of a race.
    */
   async #withLeftovers<T>(use: (late: RaceSearch) => Promise<T>): Promise<T | undefined> {
-    const late = new RaceSearch(this.#options, this.#executor, this.#coverage)
-    late.#deadlineMs = this.#deadlineMs
+    // `check` or `observe` often assumes that a long timeout has not fired, as one that ends a reservation. The shorter ones then fire alone.
+    let forbiddenMs = Number.POSITIVE_INFINITY
     try {
-      // `check` often assumes that such a timer has not fired, as one that ends a reservation.
-      const isReady = await this.#prepareLeftovers(late.#oracle).catch(() => this.#options.signal?.throwIfAborted())
-      if (!isReady) return undefined
-      this.#coverage.beginLateSearch(await late.#oracle.dependsOnLeftovers(), this.#executor.lingerMs)
-      return await use(late)
+      for (const execution of [...this.#withTimeouts.values()].slice(0, maxLeftoverProbes))
+        for (const delayMs of execution.run.backgroundWork.leftoverDelaysMs.toSorted((a, b) => b - a)) {
+          if (delayMs >= forbiddenMs) continue
+          this.#executor.lingerMs = Math.min(delayMs + execution.run.settings.latencyMs, forbiddenMs - 1)
+          const late = await this.#prepareLateSearch(execution).catch(() => {
+            this.#options.signal?.throwIfAborted()
+            forbiddenMs = delayMs
+          })
+          if (late === null) break
+          if (late === undefined) continue
+          this.#coverage.beginLateSearch(await late.#oracle.review.dependsOnLeftovers(), this.#executor.lingerMs)
+          return await use(late)
+        }
+      return undefined
     } finally {
       this.#executor.lingerMs = 0
     }
   }
 
-  /** Returns whether a leftover timeout performs an operation or changes the outcome. If so, it runs the serial orders of `oracle` with them. */
-  async #prepareLeftovers(oracle: SerialOracle): Promise<boolean> {
-    for (const { run, replay } of [...this.#withTimeouts.values()].slice(0, maxLeftoverProbes)) {
-      this.#executor.lingerMs = Math.max(...run.backgroundWork.leftoverDelaysMs) + run.settings.latencyMs
-      const settings = { startsTogether: run.startsTogether, expiryLimitMs: this.#oracle.expiryLimitMs }
-      const probe = await this.#executor.execute(new ReplayStrategy(replay), settings)
-      const countOperations = ({ trace }: Run): number => trace.filter(({ kind, call }) => kind === 'send' && call >= 0).length
-      if (countOperations(probe.run) === countOperations(run) && this.#oracle.peekDifference(probe) === null) continue
-      await oracle.runSerialOrders()
-      return true
-    }
-    return false
+  /** Returns a search whose serial orders have run with the leftover timeouts, or `null` if those of a schedule do nothing. */
+  async #prepareLateSearch({ run, replay }: RaceExecution): Promise<RaceSearch | null> {
+    const settings = { startsTogether: run.startsTogether, expiryLimitMs: this.#oracle.orders.expiryLimitMs }
+    const probe = await this.#executor.execute(new ReplayStrategy(replay), settings)
+    const countOperations = ({ trace }: Run): number => trace.filter(({ kind, call }) => kind === 'send' && call >= 0).length
+    if (countOperations(probe.run) === countOperations(run) && this.#oracle.peekDifference(probe) === null) return null
+    const late = new RaceSearch(this.#options, this.#executor, this.#coverage)
+    late.#deadlineMs = this.#deadlineMs
+    await late.#oracle.orders.runAll()
+    return late
   }
 
   /**
@@ -274,7 +282,7 @@ class RaceSearch {
       this.#found = { ...this.#found, ...(await this.#simplify(this.#found)) }
       return this.#explain(this.#found)
     }
-    await this.#oracle.recheckRefusals(this.#last as RaceExecution)
+    await this.#oracle.orders.recheckRefusals(this.#last as RaceExecution)
 
     const isExhausted = all?.isExhausted === true
     if (diverged > 0)
@@ -308,7 +316,7 @@ class RaceSearch {
     if (failure === null && execution.replay !== replay) return undefined
     this.#count(failure, false)
     if (this.#found !== undefined) return this.#explain(this.#found)
-    await this.#oracle.recheckRefusals(execution)
+    await this.#oracle.orders.recheckRefusals(execution)
     return { schedules: 1, exhausted: false, oracle: this.#oracle }
   }
 
@@ -347,7 +355,7 @@ class RaceSearch {
     if (problem.kind === 'stuck' || problem.followUp !== undefined || execution.run.startsTogether) return found
     const simplest = await simplifySchedule(execution.replay, async (replay) => {
       if (elapsedMs() > this.#deadlineMs) return null
-      const candidate = await this.#executor.execute(new ReplayStrategy(replay), { expiryLimitMs: this.#oracle.expiryLimitMs })
+      const candidate = await this.#executor.execute(new ReplayStrategy(replay), { expiryLimitMs: this.#oracle.orders.expiryLimitMs })
       const difference = await this.#oracle.findDifference(candidate)
       return difference?.kind === problem.kind && (problem.isMinor || !difference.isMinor) ? candidate.replay : null
     })
@@ -364,7 +372,7 @@ class RaceSearch {
 
   async #attempt(strategy: SchedulingStrategy, settings: ExecutionSettings = {}, ignoresMinor = false): Promise<FailedExecution | null> {
     this.#reportProgress()
-    const execution = await this.#executor.execute(strategy, { ...settings, expiryLimitMs: this.#oracle.expiryLimitMs })
+    const execution = await this.#executor.execute(strategy, { ...settings, expiryLimitMs: this.#oracle.orders.expiryLimitMs })
     this.#judged = execution
     const problem = await this.#oracle.findProblem(execution, ignoresMinor)
     this.#judged = undefined
@@ -398,10 +406,10 @@ class RaceSearch {
         ? ['A key expires early here, as it does if a call pauses or the key is old. Set maxPause: 0 to rule that out.']
         : []),
       ...(outcome.clock.mayShareDates ? ['The calls start together here, and may read the same time from the clock.'] : []),
-      ...this.#oracle.listNotes(true),
+      ...this.#oracle.review.listNotes(true),
     ]
     const reversed = (problem.kind === 'outcome' && problem.reversed) || []
-    const serial = this.#oracle.serialOutcomes.filter(({ order }) => respectsPrecedences(order, reversed))
+    const serial = this.#oracle.orders.serialOutcomes.filter(({ order }) => respectsPrecedences(order, reversed))
     return { problem, fault: run.fault?.kind, log: run.log, outcome: this.#oracle.restrict(outcome), serial, replay, schedules, notes }
   }
 }

@@ -234,7 +234,7 @@ export class SearchCoverage extends RunCaveats {
     const { faults = {}, accept = [], check, observe, requireExhaustive } = this.#options
     const uncontrolled = [...this.uncontrolled].map((io) => redact(io))
     const unused = this.isReplay ? [] : faultKinds.filter((kind) => faults[kind] && !this.#offeredFaults.has(kind))
-    const found = await oracle.listCaveats()
+    const found = await oracle.review.listCaveats()
     const blindSpots = this.listGaps(found.unseen)
     const uninjected = unused.map((kind) => `The fault ${kind} was never injected, because ${missingOpportunities[kind]}.`)
     // A server of this process that answers without any operation is either a mock, or an application that uses an unknown client.
@@ -278,10 +278,10 @@ export class SearchCoverage extends RunCaveats {
       ...gaps.map(describeGap),
       ...printed,
       ...warnings,
-      ...oracle.listNotes(false),
+      ...oracle.review.listNotes(false),
     ]
     const notes = [...new Set(sentences)].map((note) => redact(note))
-    const isComplete = blindSpots.length === 0 && oracle.isComplete && uninjected.length === 0 && !this.#hasSkippedTimer
+    const isComplete = blindSpots.length === 0 && oracle.review.isComplete && uninjected.length === 0 && !this.#hasSkippedTimer
     const exhausted = searched.exhausted && isComplete
     if (requireExhaustive && !exhausted)
       throw new Error(['checkRaces: no race was found, but the search was not exhaustive.', ...notes].join(' '))
@@ -294,15 +294,15 @@ export class SearchCoverage extends RunCaveats {
 
   /** Whether the calls change something, or are accepted and await something or return an object. */
   async #didRealWork(oracle: SerialOracle): Promise<boolean> {
-    const returnsObject = oracle.serialOutcomes.some(({ pattern }) => Object.values(pattern.outcome.results).some(isJsonObject))
+    const returnsObject = oracle.orders.serialOutcomes.some(({ pattern }) => Object.values(pattern.outcome.results).some(isJsonObject))
     const isAccepted = this.#describeRefusals(oracle).length === 0
-    return (isAccepted && (this.#hasAwaited || returnsObject)) || oracle.findsChange()
+    return (isAccepted && (this.#hasAwaited || returnsObject)) || oracle.review.findsChange()
   }
 
   /** Returns a sentence if every call is refused in every serial order. */
   #describeRefusals(oracle: SerialOracle): string[] {
     const names = Object.keys(this.#options.calls)
-    const outcomes = oracle.serialOutcomes.map(({ pattern }) => pattern.outcome)
+    const outcomes = oracle.orders.serialOutcomes.map(({ pattern }) => pattern.outcome)
     if (!outcomes.every(({ results }) => names.every((name) => isRejection(results[name])))) return []
     const [name = ''] = names
     const example = clip(JSON.stringify(outcomes[0]?.results[name]), 120)
@@ -317,12 +317,12 @@ export class SearchCoverage extends RunCaveats {
     const { check, observe } = this.#options
     const [refusal] = this.#describeRefusals(oracle)
     if (refusal === undefined && check !== undefined) return {}
-    if (await oracle.findsChange()) return refusal === undefined ? {} : { untested: [refusal] }
+    if (await oracle.review.findsChange()) return refusal === undefined ? {} : { untested: [refusal] }
     if (refusal !== undefined)
       return { gaps: [createGap('nothing-ran', { cause: refusal, remedy: 'Make setup allow one to succeed, as by logging in.' })] }
     const [data, remedy] = observe === undefined ? ['data that the search can see', 'check or observe'] : ['what observe returns', 'check']
     const cause = `No call changed ${data}, and no result depends on the order of the calls.`
-    const results = oracle.serialOutcomes.flatMap(({ pattern }) => Object.values(pattern.outcome.results))
+    const results = oracle.orders.serialOutcomes.flatMap(({ pattern }) => Object.values(pattern.outcome.results))
     if (results.every(isAcknowledgement)) return { gaps: [createGap('nothing-ran', { cause, remedy: `Give ${remedy}.` })] }
     return isShallow ? {} : { untested: [`${cause} If the calls write, give ${remedy}.`] }
   }

@@ -50,3 +50,16 @@ it('has a gap if a deferred write overwrites that of the previous call, but not 
   await expect(search(true)).rejects.toThrow(/the gap deferred-write.*latency: 3000/s)
   await search(false)
 })
+
+it('fires a short timer although check fails once a longer one has fired', async () => {
+  const search = (take: typeof claim) => {
+    const reserve = async (store: Store) => {
+      await set(store, 'isReserved', true)
+      setTimeout(() => set(store, 'isReserved', false), 900_000)
+      if (await take(store, 'seat')) setTimeout(mail, 30_000)
+    }
+    return checkRaces({ setup: base.setup, calls: { a: reserve, b: reserve }, check: (store) => store.get('isReserved') === true })
+  }
+  expect((await raceOf(search(racyClaim))).message).toContain('effect mail sent 2 times')
+  await search(claim)
+})

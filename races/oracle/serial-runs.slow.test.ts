@@ -290,7 +290,7 @@ describe('SerialOracle', () => {
     return withExecutor(options, [import.meta.url], new RequestGuard(), async (executor) => {
       const execute = vi.spyOn(executor, 'execute')
       const oracle = new SerialOracle(options, executor, () => {})
-      await oracle.runSerialOrders()
+      await oracle.orders.runAll()
       return use(
         oracle,
         execute.mock.calls.map(([, settings]) => settings?.avoidedIds),
@@ -320,7 +320,7 @@ describe('SerialOracle', () => {
       true,
     ],
   ])('finds out whether calls that %s change anything', async (_, options, expected) => {
-    expect(await withOracle(options, (oracle) => oracle.findsChange())).toBe(expected)
+    expect(await withOracle(options, (oracle) => oracle.review.findsChange())).toBe(expected)
   })
 
   it('repeats an order with IDs that avoid the numbers of its outcome', async () => {
@@ -337,7 +337,7 @@ describe('SerialOracle', () => {
       next = id + 1
       return { number: 500 + id }
     }
-    const [notes, runs] = await withOracle({ calls: { createInvoice } }, (oracle, avoided) => [oracle.listNotes(false), avoided])
+    const [notes, runs] = await withOracle({ calls: { createInvoice } }, (oracle, avoided) => [oracle.review.listNotes(false), avoided])
     expect([notes, runs]).toEqual([[expect.stringContaining('generated: createInvoice.number')], [undefined, [502], undefined]])
   })
 
