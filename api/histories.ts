@@ -36,6 +36,7 @@ export {
   type TransactionRecorderOptions,
   transactionRecorder,
 } from '../histories/recording/transaction-recorder.ts'
+export type { FaultEvent } from '../properties/recording.ts'
 
 // Files
 

@@ -523,10 +523,12 @@ describe('the deliberate exceptions', () => {
   })
 
   it('only a recorder shows that a call is still pending', async () => {
-    const history = createHistory(write(1), read(1), read(1)).slice(0, -1)
-    expect((await runTest(() => assertLinearizable(Object.assign({ history: [...history] }, { save() {} }), register))).printed).toEqual([
-      expect.stringContaining('pending'),
-    ])
-    expect((await runTest(() => assertLinearizable(history, register))).printed).toEqual([])
+    const record = recorder()
+    const client = record.client()
+    await client.call('write', 1, () => null)
+    await client.call('read', null, () => 1)
+    void client.call('read', null, () => new Promise(() => {}))
+    expect((await runTest(() => assertLinearizable(record, register))).printed).toEqual([expect.stringContaining('pending')])
+    expect((await runTest(() => assertLinearizable([...record.history], register))).printed).toEqual([])
   })
 })

@@ -152,8 +152,8 @@ describe('an unknown field', () => {
     )
     expect([verdictOf(stale), warningsOf(stale)]).toEqual(['violated', ['The fields "host", "id" were ignored.']])
     expect(readText(stale).warnings).toEqual(['The fields "host", "id" were ignored.'])
-    expect(verifyTransactionsFile(save(events(['txn', [['w', 'x', 1]], { node: 1 }]))).warnings).toEqual(['The field "node" was ignored.'])
-    expect(verifyWorkloadFile(save(events(['read', null, { value: 0, node: 1 }]))).warnings).toEqual(['The field "node" was ignored.'])
+    expect(verifyTransactionsFile(save(events(['txn', [['w', 'x', 1]], { zone: 1 }]))).warnings).toEqual(['The field "zone" was ignored.'])
+    expect(verifyWorkloadFile(save(events(['read', null, { value: 0, zone: 1 }]))).warnings).toEqual(['The field "zone" was ignored.'])
   })
 
   it.each([{ status: 'leader' }, { timeout: 1 }, { applied: 0 }])('is not mistaken for a failure: %j', (fields) => {

@@ -496,7 +496,6 @@ describe('the first hint for a table', () => {
 
   it("settles Redis's commands on counters", () => {
     const text = csv('command,arg,reply', 'INCRBY,5,5', 'DECR,,4', 'INCR,,5', 'GET,,6')
-    expect(verdictOf(text)).toMatch(/add --map f\.get=read\)/i)
-    expect(verdictOf(text, undefined, mapped('f.get=read'))).toBe('violated')
+    expect(verdictOf(text)).toBe('violated')
   })
 })

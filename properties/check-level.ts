@@ -142,6 +142,10 @@ function decideLevel(
   const { evidence = 'small' } = options
   const limits = resolveLimits(options)
   const initial = resolveInitialState(spec, options.initial)
+  for (const object of spec.compareWatches === undefined ? [] : groupByKey(operations)) {
+    const violation = spec.compareWatches?.(object, initial)
+    if (violation) return { decision: { ...violation, algorithm: 'comparison of watches with revisions' }, key: object[0]?.key }
+  }
   if (level === 'linearizable') return checkLinearizable(operations, spec, initial, new Budget(limits, poll), options)
   const { decide } = requireLevel(level)
   const found = withinLimits(() =>

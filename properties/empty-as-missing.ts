@@ -2,7 +2,7 @@ import { equal, isList, type Value } from '../core/value.ts'
 import { appendsWithEmptyAsMissingProcedure } from './linearizability/procedures/appends.ts'
 import { isDone } from './signature.ts'
 import type { Operation, Outcome, Spec } from './spec.ts'
-import { keyValue } from './specs/key-value.ts'
+import { definePresenceUpdates, keyValue } from './specs/key-value.ts'
 import { compareAndSet } from './specs/register.ts'
 
 /** The specification `key-value` for clients that read a missing key as `""`: null and `""` are one value. */
@@ -15,6 +15,7 @@ export const keyValueWithEmptyAsMissing: Spec<Value> = {
     put: (_, value: Value) => ({ state: value ?? '' }),
     write: (_, value: Value) => ({ state: value ?? '' }),
     delete: () => ({ state: '' }),
+    ...definePresenceUpdates(''),
     cas: (value, [from, to]: [Value, Value]) =>
       to === null && equal(value, from ?? '')
         ? { state: '', returns: (output) => isDone(output, [from, to]) }
@@ -22,7 +23,8 @@ export const keyValueWithEmptyAsMissing: Spec<Value> = {
   },
   monitors: [appendsWithEmptyAsMissingProcedure],
   access: (operation) => {
-    const { reads, writes } = keyValue.access?.(operation) ?? {}
+    const isMiss = operation.f === 'get-and-delete' && operation.output === ''
+    const { reads, writes } = keyValue.access?.(isMiss ? { ...operation, output: null } : operation) ?? {}
     return { ...(reads !== undefined && { reads: reads ?? '' }), ...(writes !== undefined && { writes: writes ?? '' }) }
   },
 }

@@ -40,8 +40,10 @@ export interface HistoryEvent<V = unknown> {
    * field, even with the value false, only the reads for which it is true are final.
    */
   readonly final?: boolean
-  /** The name and message of the error that ended a call in `fail` or `info`. It only explains a gap, and is not saved to files. */
+  /** The name and message of the error that ended a call in `fail` or `info`. It only explains a gap. */
   readonly error?: string
+  /** The server that the call was sent to. It only labels the call in timelines. */
+  readonly node?: number | string
 }
 
 /** The invocations and completions that clients observed, in the order in which they happened. */
@@ -126,10 +128,23 @@ export function pairEvents(
 }
 
 function copyEvent(
-  { process, clientProcess, type, f, value, key, time, observed, final, error }: HistoryEvent,
+  { process, clientProcess, type, f, value, key, time, observed, final, error, node }: HistoryEvent,
   index: number,
 ): HistoryEvent {
-  const copy: Record<keyof HistoryEvent, unknown> = { index, process, clientProcess, type, f, value, key, time, observed, final, error }
+  const copy: Record<keyof HistoryEvent, unknown> = {
+    index,
+    process,
+    clientProcess,
+    type,
+    f,
+    value,
+    key,
+    time,
+    observed,
+    final,
+    error,
+    node,
+  }
   return copy as HistoryEvent
 }
 
@@ -209,6 +224,7 @@ export function isEventField(name: string): boolean {
     case 'clientProcess':
     case 'observed':
     case 'final':
+    case 'node':
       return true
     default:
       return false

@@ -224,5 +224,5 @@ export function isReadName(f: string): boolean {
 
 /** Whether a function name is that of an operation which returns an item, or nothing if there is none. */
 export function isLookupName(f: string): boolean {
-  return /^(?:get|read|dequeue|poll|(?:pop|peek)(?:-front|-back)?)$/i.test(f)
+  return /^(?:get|get-and-delete|read|dequeue|poll|(?:pop|peek)(?:-front|-back)?)$/i.test(f)
 }

@@ -17,7 +17,7 @@ export type ReplicaRule = LevelName | 'convergence' | 'no-resurrection' | 'one-p
 /** A successful `read`, or an update with any outcome. `isFinal` marks the reads that show what a replica stores. */
 export interface ReplicaAccess extends Operation {
   /** The replica that got the request, if the client chose one. */
-  readonly node?: number
+  readonly node?: number | string
   readonly isAtPrimary?: boolean
   /** Whether the access belongs to a round of reads at every replica, made during the run after replication had finished. */
   readonly isSettled?: boolean

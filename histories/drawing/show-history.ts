@@ -15,6 +15,7 @@ import { isResourceLimit } from '../../properties/decision.ts'
 import { operationRows, widthMin } from '../../properties/drawing/picture-operations.ts'
 import type { ConsistencyResult, Holds, Operation, Unknown, Violated } from '../../properties/index.ts'
 import { operationText, shortened } from '../../properties/operation-text.ts'
+import type { FaultEvent } from '../../properties/recording.ts'
 import { algorithmLabel } from './algorithm-label.ts'
 import { verdictText } from './verdict-text.ts'
 
@@ -28,6 +29,8 @@ export interface ConsistencyTextOptions {
   readonly colours?: boolean
   /** All operations of the history. If there are few, they are drawn as context for the conflicting operations. */
   readonly operations?: readonly Operation[]
+  /** The faults of the run, such as a recorder's `faults`. The last ones before the end of the conflict are drawn. */
+  readonly faults?: readonly FaultEvent[]
   /** Advice to print if a resource limit stopped the check. */
   readonly hint?: string
 }
@@ -39,7 +42,12 @@ export interface ConsistencyTextOptions {
  * console.log(showConsistency(verify(history, register)))
  */
 export function showConsistency(result: ConsistencyResult, options: ConsistencyTextOptions = {}): string {
-  validateOptions('showConsistency', options, { file: true, width: true, colours: true, operations: true, hint: true }, badHistoryOption)
+  validateOptions(
+    'showConsistency',
+    options,
+    { file: true, width: true, colours: true, operations: true, faults: true, hint: true },
+    badHistoryOption,
+  )
   const width = Math.max(options.width ?? 80, widthMin)
   const { decision } = result
   const evidence = match(decision)
@@ -145,6 +153,7 @@ function drawConflict(
   const plain = key === undefined ? drawn : drawn.map((operation) => ({ ...operation, key: undefined }))
   const rows = operationRows(plain, {
     width: options.width,
+    faults: options.faults ?? [],
     core: new Set(conflict.map(({ id }) => id)),
     ...(failing === null ? {} : { mark: new Set([failing.id]) }),
   })

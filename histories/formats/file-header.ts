@@ -1,8 +1,9 @@
 /**
- * The header of a saved history, which states what a reader would otherwise guess. It is spelled as options of `verify`, and is a comment
+ * The header of a saved history, which states what a reader would otherwise guess. It is spelled like options of `verify`, and is a comment
  * in EDN and the field `counterpoint` of the first event in JSON, so that Jepsen's tools ignore it.
  */
 import type { FailReading, Reading } from '../../core/history-options.ts'
+import type { ClockOrigin } from '../../properties/recording.ts'
 import type { ReadNotes } from './read-notes.ts'
 import { parseJson } from './syntax/json.ts'
 import { quoted, type TextSource } from './syntax/text-source.ts'
@@ -13,13 +14,15 @@ export interface SavedCheck {
   /** The name of its specification, if that is built in. */
   readonly model?: string
   readonly reading: Reading
-  /** The order of the writes of transactions, if a recorder's clock decides it. */
-  readonly versions?: 'real-time'
+  /** The order of the writes of transactions. A recorder's clock decides it unless this is `any`. */
+  readonly versions?: 'real-time' | 'any'
 }
 
 export interface FileHeader extends SavedCheck {
   /** Whether values are `[key value]` tuples. The headers of version 0.3.0 and earlier do not say. */
   readonly independent?: boolean
+  /** The origin of the times, if a recorder has made the history. It is null if the test has supplied the times. */
+  readonly origin?: ClockOrigin | null
 }
 
 /** The text that precedes a header in EDN. */
@@ -42,7 +45,7 @@ export function detectSavedFormat(head: string): 'jepsen-edn' | 'jepsen-json' | 
 }
 
 /** Formats a header on one line. It starts with `--nil`, by which readers recognize it, and ends with the initial value. */
-export function showHeader({ model, reading, independent, versions }: FileHeader): string {
+export function showHeader({ model, reading, independent, versions, origin }: FileHeader): string {
   const { nil = 'value', fail = {}, neverWritten, deleted, initial } = reading
   const failures = typeof fail === 'string' ? [fail] : Object.entries(fail).map(([f, meaning]) => `${JSON.stringify(f)}=${meaning}`)
   return [
@@ -53,6 +56,7 @@ export function showHeader({ model, reading, independent, versions }: FileHeader
     ...failures.map((failure) => `--fail ${failure}`),
     ...(neverWritten === undefined ? [] : [`--never-written ${neverWritten}`]),
     ...(deleted === undefined ? [] : [`--deleted ${deleted}`]),
+    ...(origin === undefined ? [] : [`--clock ${origin === null ? 'custom' : `${origin.id}:${origin.monotonicNs}:${origin.dateUs}`}`]),
     ...(initial === undefined ? [] : [`--initial ${showJson(initial)}`]),
   ].join(' ')
 }
@@ -84,8 +88,9 @@ const optionPattern = new RegExp(
     'model (?<model>[\\w-]+)',
     'fail (?:(?<f>"(?:[^"\\\\]|\\\\.)*")=)?(?<fail>observed|did-not-happen)',
     'never-written (?<neverWritten>violation|ignored)',
-    'versions (?<versions>real-time)',
+    'versions (?<versions>real-time|any)',
     'deleted (?<deleted>null|initial)',
+    'clock (?<clock>custom|\\w+:\\d+:-?\\d+)(?!\\S)',
     'initial (?<initial>[^\\n]+)',
   ].join('|')})`,
   'gy',
@@ -98,10 +103,11 @@ function parseHeader(text: string, refuse: (offset: number, message: string) => 
   let end = 0
   for (const { 0: option, groups = {} } of text.matchAll(optionPattern)) {
     end += option.length
-    const { tuples, model, versions, f, fail, initial, ...words } = groups
+    const { tuples, model, versions, clock, f, fail, initial, ...words } = groups
     if (tuples !== undefined) header = { ...header, independent: tuples === 'independent' }
     else if (model !== undefined) header = { ...header, model }
-    else if (versions !== undefined) header = { ...header, versions: 'real-time' }
+    else if (versions !== undefined) header = { ...header, versions: versions === 'any' ? 'any' : 'real-time' }
+    else if (clock !== undefined) header = { ...header, origin: parseOrigin(clock) }
     else if (initial !== undefined) reading = { ...reading, initial: parseJson(initial, refuse) }
     else if (f !== undefined) {
       const others = typeof reading.fail === 'object' ? reading.fail : {}
@@ -109,4 +115,9 @@ function parseHeader(text: string, refuse: (offset: number, message: string) => 
     } else reading = { ...reading, ...Object.fromEntries(Object.entries({ fail, ...words }).filter(([, word]) => word !== undefined)) }
   }
   return { header: { ...header, reading }, unknown: text.slice(end).trim() }
+}
+
+function parseOrigin(text: string): ClockOrigin | null {
+  const [id = '', monotonicNs, dateUs] = text.split(':')
+  return monotonicNs === undefined ? null : { id, monotonicNs: BigInt(monotonicNs), dateUs: Number(dateUs) }
 }

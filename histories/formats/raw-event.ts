@@ -20,6 +20,8 @@ export interface RawEvent {
   observed: boolean | undefined
   /** Whether the event invokes a read after the system had time to converge; see `HistoryEvent.final`. */
   final: boolean | undefined
+  /** The server that the call was sent to. */
+  node: string | undefined
   /** All non-standard fields, by name. */
   others: Map<string, Value> | undefined
   readonly line: number
@@ -44,6 +46,7 @@ export function rawEvent(line: number, column: number): RawEvent {
     misnamed: undefined,
     observed: undefined,
     final: undefined,
+    node: undefined,
     others: undefined,
     line,
     column,
@@ -52,11 +55,15 @@ export function rawEvent(line: number, column: number): RawEvent {
 
 /**
  * Records a field that is not one of Jepsen's standard fields in `event.others`, and also in `event.misnamed` if its name resembles a
- * standard one and it is not null. `client-process`, or a boolean `observed` or `final?`, sets that field of the event instead.
+ * standard one and it is not null. `client-process`, a scalar `node`, or a boolean `observed` or `final?`, sets that field of the event instead.
  */
 export function noteOther(event: RawEvent, name: string, value: Value): void {
   if (name === 'client-process' || name === 'clientProcess') {
     event.clientProcess = value
+    return
+  }
+  if (name === 'node' && (typeof value === 'string' || typeof value === 'number')) {
+    event.node = String(value)
     return
   }
   if (name === 'observed' && typeof value === 'boolean') {

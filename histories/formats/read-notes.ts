@@ -59,6 +59,8 @@ export class ReadNotes {
   wrapping: Pick<Ambiguity, 'place' | 'question' | 'remedy'> | undefined
   /** Whether the custom specification never uses the field that wraps a value. */
   hasUnnamedWrapper = false
+  /** The first two values of the field `host`. */
+  readonly hosts: Set<Value> = new Set()
   readonly #ignoredFields = new Set<string>()
   readonly #warnings = new Map<string, string>()
   readonly #untested = new Map<string, string>()

@@ -4,6 +4,7 @@
  */
 import { equal, isList, showValue } from '../../core/value.ts'
 import type { Completion, HistoryError, HistoryEvent, Value } from '../../properties/index.ts'
+import type { CallSummary } from '../../properties/review/calls.ts'
 import { formatMapOption } from '../formats/field-map.ts'
 import type { Field } from '../formats/field-names.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
@@ -35,6 +36,9 @@ interface ClientState {
 /** The number of clients above which idle ones are evicted, to bound memory. */
 const evictionThreshold = 1 << 16
 
+/** The most distinct errors that are counted, to bound memory. */
+const maxErrors = 1000
+
 export interface ClientEventOptions {
   /** Whether values are `[key value]` tuples. */
   readonly tuples: boolean
@@ -47,6 +51,8 @@ export interface ClientEventOptions {
   /** Whether `--map` could read a field under another name. */
   readonly canMap: boolean
   readonly clock: HistoryClock
+  /** The nanoseconds that are added to every time, to align a merged file with the others. */
+  readonly offsetNs: number
   /** Whether a process that continues after an `info` gets a new ID. Otherwise that is an error. */
   readonly renumber: boolean
   readonly mended: HistoryRepairs
@@ -58,6 +64,8 @@ export class ClientEvents {
   readonly annotations: HistoryEvent[] = []
   readonly order: EventOrder
   readonly missing: MissingValues
+  /** The first time as the file gives it. */
+  firstTime: number | bigint | undefined
   readonly #source: TextSource
   readonly #options: ClientEventOptions
   readonly #clients = new Map<number | string, ClientState>()
@@ -65,6 +73,8 @@ export class ClientEvents {
   readonly #renumbered = new Map<number | string, { readonly process: string; readonly times: number }>()
   /** Interned operation names, so that events do not retain the large strings that they were sliced from. */
   readonly #names = new Map<string, string>()
+  readonly #errors = new Map<string, { readonly f: string; readonly error: string; count: number }>()
+  #finished = 0
   #evictAt = evictionThreshold
   #index = 0
   /** Whether events have a process; undefined before the first event. */
@@ -97,6 +107,7 @@ export class ClientEvents {
     if (raw.misnamed?.key !== undefined) this.#requireKey(raw, raw.misnamed.key.value)
     const event = type === 'invoke' ? this.#acceptInvocation(raw, process, client) : this.#acceptCompletion(raw, type, process, client)
     if (this.#options.hasKeywordSteps && event.f === 'txn') event.value = withStepNames(event.value, '')
+    if (raw.node !== undefined) event.node = raw.node
     if (time !== undefined) {
       const clock = this.#clients.get(process) as ClientState
       if (time < clock.time)
@@ -175,6 +186,8 @@ export class ClientEvents {
         `the ${f} of process ${process} returns with key ${showValue(raw.key, 40)}, expected ${key === undefined ? 'none' : showValue(key, 40)} as in its invocation (line ${client.line})`,
       )
     }
+    const error = type === 'ok' ? undefined : this.#takeError(raw, client.f)
+    this.#finished++
     const outcome: InterpretedCompletion = { type, value, observed: raw.observed }
     this.#options.outcomes.interpret(raw, client.f, client.input, outcome)
     this.missing.addCompletion(process, client.f, raw)
@@ -184,7 +197,30 @@ export class ClientEvents {
     if (key !== undefined) event.key = key
     if (outcome.observed !== undefined) event.observed = outcome.observed
     if (raw.final === true) event.final = true
+    if (error !== undefined) event.error = error
     return event
+  }
+
+  /**
+   * Counts the error of a completion. The error of a saved file is removed and returned, because the recorder has already applied it to the
+   * type. That of any other file remains, to be interpreted.
+   */
+  #takeError(raw: RawEvent, f: string): string | undefined {
+    const value = raw.others?.get('error') ?? null
+    if (value === null) return undefined
+    const error = typeof value === 'string' ? value.slice(0, 300) : showValue(value, 300)
+    const counted = this.#errors.get(`${f} ${error}`)
+    if (counted !== undefined) counted.count++
+    else if (this.#errors.size < maxErrors) this.#errors.set(`${f} ${error}`, { f, error, count: 1 })
+    if (!this.#options.isSaved || typeof value !== 'string') return undefined
+    raw.others?.delete('error')
+    if (raw.others?.size === 0) raw.others = undefined
+    return value
+  }
+
+  /** The errors and the numbers of the calls so far. */
+  get calls(): Pick<CallSummary, 'errors'> & NonNullable<CallSummary['recorded']> {
+    return { errors: [...this.#errors.values()], finished: this.#finished, pending: this.#index - 2 * this.#finished }
   }
 
   #annotate(raw: RawEvent, process: number | string, time: number | undefined): null {
@@ -276,8 +312,9 @@ export class ClientEvents {
     const time = raw.time ?? undefined
     if (time === undefined) return undefined
     const moment = parseTimestamp(time)
+    this.firstTime ??= moment ?? undefined
     const read = moment === null ? null : this.#options.clock.read(moment, typeof time === 'string' && time.includes(':'))
-    if (read !== null) return read
+    if (read !== null) return read + this.#options.offsetNs
     const expected =
       moment === null ? 'nanoseconds as a number, or a date such as 2026-12-01T10:00:00.123456Z' : 'the same format as in earlier events'
     throw this.#syntaxError(raw, `found the time ${showValue(time, 40)}, expected ${expected}; correct it`)

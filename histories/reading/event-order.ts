@@ -2,6 +2,7 @@
  * Determines the order in which events happened: the order of the file if its indexes increase, otherwise the order of the times. The two
  * differ when the logs of several clients are concatenated.
  */
+import { firstWhere } from '../../core/bisect.ts'
 import { HistoryError } from '../../core/history-error.ts'
 import type { HistoryEvent, Value } from '../../properties/index.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
@@ -106,14 +107,30 @@ export interface IndexedEvent {
   readonly fileIndex: number | undefined
 }
 
-/** Sorts events by time. Equal times are ordered by the indexes of the file if these number the whole history, otherwise by `ties`. */
-export function sortByTime(events: readonly IndexedEvent[], ties: TieBreaker): HistoryEvent<Value>[] {
+export interface OrderedEvents {
+  readonly history: HistoryEvent<Value>[]
+  readonly annotations: readonly HistoryEvent[]
+}
+
+/**
+ * Sorts events by time. Equal times are ordered by the indexes of the file if these number the whole history, otherwise by `ties`. Each
+ * annotation gets the index of the next event, or comes last if it has no time.
+ */
+export function sortByTime(events: readonly IndexedEvent[], annotations: readonly HistoryEvent[], ties: TieBreaker): OrderedEvents {
   const byTime = events.toSorted((a, b) => (a.event.time ?? 0) - (b.event.time ?? 0))
   ties.reset()
   const sorted = orderByIndex(byTime) ?? Array.from(groupByTime(byTime.map(({ event }) => event)), (group) => ties.arrange(group)).flat()
   // Rebase the times, since the earliest event may not have been the first in the file.
   const origin = Math.min(0, sorted[0]?.time ?? 0)
-  return sorted.map((event, index) => ({ ...event, index, time: (event.time ?? 0) - origin }))
+  const placed = annotations.map((annotation): HistoryEvent => {
+    const { time } = annotation
+    if (time === undefined) return { ...annotation, index: sorted.length }
+    return { ...annotation, index: firstWhere(0, sorted.length, (i) => (sorted[i]?.time ?? 0) >= time), time: time - origin }
+  })
+  return {
+    history: sorted.map((event, index) => ({ ...event, index, time: (event.time ?? 0) - origin })),
+    annotations: placed.sort((a, b) => a.index - b.index || (a.time ?? 0) - (b.time ?? 0)),
+  }
 }
 
 /**

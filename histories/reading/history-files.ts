@@ -3,10 +3,12 @@ import { statSync } from 'node:fs'
 import { HistoryError } from '../../core/history-error.ts'
 import type { OptionRules } from '../../core/options.ts'
 import type { HistoryEvent, Reading, Spec, Value } from '../../properties/index.ts'
+import type { CallSummary } from '../../properties/review/calls.ts'
 import type { FileHeader } from '../formats/file-header.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
 import type { SkippedLines } from '../formats/syntax/text-source.ts'
 import type { InferredTimeUnit } from '../formats/time-unit.ts'
+import { describeUnaligned } from './clock-alignment.ts'
 import { sortByTime } from './event-order.ts'
 import { fileChunks } from './file-chunks.ts'
 import { eventsOfParts, type FilePart, openParts } from './merged-files.ts'
@@ -58,6 +60,11 @@ export interface HistoryFileSummary {
   readonly needsIndexOrder: boolean
   /** Whether the events of several processes all have one timestamp, and nothing else orders them. */
   readonly isOneTie: boolean
+  /** A clause that says why the times may come from several clocks; null if nothing suggests that, or the times order nothing. */
+  readonly severalClocks: string | null
+  /** A sentence that says why the times of merged files cannot be compared; null if they can. */
+  readonly unaligned: string | null
+  readonly calls: CallSummary
 }
 
 /** Returns the name of a history in errors and verdicts, such as `a.jsonl + b.jsonl`. */
@@ -95,6 +102,7 @@ export function openHistoryFiles(
   const opens = merged?.opens ?? parts.map((part) => openFile(chunksOf(part), { ...options, ...part }, { notes, isStreamed: streams }))
   const [first] = opens as [OpenFile]
   let isSorted = merged !== null
+  let sortedAnnotations: readonly HistoryEvent[] | undefined
   const isOneClient = (): boolean => merged === null && first.clients.isOneClient
   const eventsOf = (open: OpenFile): Iterable<HistoryEvent<Value>> =>
     tap(open.events, (event) => {
@@ -106,13 +114,19 @@ export function openHistoryFiles(
     })
   /** Yields the events in chronological order. It reads all of them before it yields the first. */
   function* readSorted(): Generator<HistoryEvent<Value>, void, undefined> {
-    if (merged !== null) {
-      yield* sortByTime(eventsOfParts(parts, opens, eventsOf), first.ties)
-      return
-    }
-    const read = readInOrder(first, eventsOf(first))
+    const read =
+      merged === null
+        ? readInOrder(first, eventsOf(first))
+        : { ...sortByTime(eventsOfParts(parts, opens, eventsOf), listAnnotations(), first.ties), isSorted: true }
     isSorted = read.isSorted
+    sortedAnnotations = read.annotations
     yield* read.history
+  }
+  const listAnnotations = (): HistoryEvent[] => opens.flatMap(({ annotations }) => annotations)
+  const describeClocks = (): string | null => {
+    if (merged !== null) return merged.hasOneClock ? null : 'the merged files may have been timed by different clocks'
+    const { hasIndexes, timeless } = first.clients.order
+    return notes.hosts.size > 1 && !hasIndexes && timeless === null ? 'the events name several hosts' : null
   }
   return {
     ...first,
@@ -132,7 +146,7 @@ export function openHistoryFiles(
       return sumRepairs(opens.map(({ mended }) => mended))
     },
     get annotations() {
-      return opens.flatMap(({ annotations }) => annotations)
+      return sortedAnnotations ?? listAnnotations()
     },
     found: () => ({
       isSorted,
@@ -140,6 +154,9 @@ export function openHistoryFiles(
       timeless: first.clients.order.timeless,
       hasIndexes: merged === null && first.clients.order.hasIndexes,
       isOneTie: first.ties.hasTies && options.ties !== 'sequential' && hasSeveralProcesses && !hasSeveralTimes,
+      severalClocks: describeClocks(),
+      unaligned: merged === null ? null : describeUnaligned(opens),
+      calls: sumCalls(opens),
       needsIndexOrder: streams && first.clients.order.needsIndexOrder,
     }),
     requireReads: () => {
@@ -153,6 +170,16 @@ export function openHistoryFiles(
           `${file}: the events have no process, which checking a ${spec.name} requires; add a process to every event`,
         )
     },
+  }
+}
+
+function sumCalls(opens: readonly OpenFile[]): CallSummary {
+  const calls = opens.map(({ clients }) => clients.calls)
+  const sum = (name: 'finished' | 'pending'): number => calls.reduce((total, one) => total + one[name], 0)
+  const isRecorded = opens.every(({ header }) => header?.origin !== undefined)
+  return {
+    errors: calls.flatMap(({ errors }) => errors),
+    ...(isRecorded && { recorded: { finished: sum('finished'), pending: sum('pending') } }),
   }
 }
 

@@ -1,9 +1,11 @@
 /** Reads several files as parts of one history, with a common format and clock and disjoint processes. */
+import { isDeepStrictEqual } from 'node:util'
 import { HistoryError } from '../../core/history-error.ts'
 import type { HistoryEvent, Value } from '../../properties/index.ts'
 import { isRowFormat } from '../formats/formats.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
 import { HistoryClock, type InferredTimeUnit, type TimeUnit } from '../formats/time-unit.ts'
+import { alignClocks } from './clock-alignment.ts'
 import type { IndexedEvent } from './event-order.ts'
 import { fileChunks } from './file-chunks.ts'
 import { type OpenFile, openFile, type ReadOptions } from './read.ts'
@@ -23,7 +25,7 @@ export function openParts(
   options: Partial<ReadOptions>,
   chunksOf: (part: FilePart) => Iterable<Uint8Array>,
   notes: ReadNotes,
-): { readonly opens: OpenFile[]; readonly times: InferredTimeUnit } {
+): { readonly opens: OpenFile[]; readonly times: InferredTimeUnit; readonly hasOneClock: boolean } {
   const probes = parts.map(({ path, file }) => {
     const open = openFile(fileChunks(path, file), { ...options, file }, { notes: new ReadNotes(notes.context) })
     open.close()
@@ -42,8 +44,12 @@ export function openParts(
   // A table converts its own times if it knows their unit.
   const commonOptions = { ...options, format: first.format, independent, ...(!isRowFormat(first.format) && { timeUnit }) }
   const doubtful = timeUnit === 'ns' ? (probes.find(({ times }) => times.doubtful !== null)?.times.doubtful ?? null) : null
+  const { offsetsNs, hasOneClock } = alignClocks(probes.map(({ header }) => header))
   return {
-    opens: parts.map((part) => openFile(chunksOf(part), { ...commonOptions, file: part.file }, { clock, notes })),
+    opens: parts.map((part, i) =>
+      openFile(chunksOf(part), { ...commonOptions, file: part.file }, { clock, notes, offsetNs: offsetsNs[i] ?? 0 }),
+    ),
+    hasOneClock,
     times: { unit: timeUnit, doubtful },
   }
 }
@@ -62,11 +68,17 @@ export function eventsOfParts(
   for (const [i, open] of opens.entries()) {
     const part = parts[i] as FilePart
     const { file } = part
-    for (const read of eventsOf(open)) {
+    const origin = open.header?.origin
+    const isOwnRecorder = Boolean(origin) && opens.every((other) => other === open || !isDeepStrictEqual(other.header?.origin, origin))
+    const rename = (process: number | string): number | string => {
       // A file without processes is one client, named after the file. It gets a new process after a crash.
-      const event = open.clients.isOneClient
-        ? { ...read, process: `${file}${read.process || ''}`, ...(read.clientProcess !== undefined && { clientProcess: file }) }
-        : read
+      if (open.clients.isOneClient) return `${file}${process || ''}`
+      // Every recorder numbers its clients from 0.
+      return isOwnRecorder && typeof process === 'number' && (partOf.get(String(process)) ?? part) !== part ? `${file}:${process}` : process
+    }
+    for (const read of eventsOf(open)) {
+      const { clientProcess } = read
+      const event = { ...read, process: rename(read.process), ...(clientProcess !== undefined && { clientProcess: rename(clientProcess) }) }
       const process = String(event.process)
       const before = partOf.get(process)
       if (before === undefined) partOf.set(process, part)

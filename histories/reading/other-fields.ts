@@ -38,6 +38,7 @@ interface FieldRole {
   readonly mayBeKey: boolean
   readonly mayBeFallbackKey: boolean
   readonly mayBeCaller: boolean
+  readonly isHost: boolean
 }
 
 const roleOf = memoizeByText((name): FieldRole => {
@@ -52,6 +53,7 @@ const roleOf = memoizeByText((name): FieldRole => {
     mayBeKey: isObjectName(name),
     mayBeFallbackKey: fallbackKeyName.test(words.join(' ')),
     mayBeCaller: callerName.test(words.join(' ')),
+    isHost: words.includes('host') || words.includes('hostname'),
   }
 })
 
@@ -99,6 +101,7 @@ export class OtherFields {
       // The completion's own outcome fields are interpreted with it.
       if (value === null || isOutcomeField(name)) continue
       this.#notes.ignoreField(name)
+      if (this.#notes.hosts.size < 2 && roleOf(name).isHost && typeof value !== 'object') this.#notes.hosts.add(value)
       const { mayBeKey, mayBeFallbackKey } = roleOf(name)
       if (mayBeKey || (mayBeFallbackKey && event.key === undefined)) this.#inspectKey(event, name, value)
       else {

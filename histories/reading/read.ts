@@ -34,7 +34,7 @@ import { HistoryClock, type InferredTimeUnit, type TimeUnit, TimeUnitEvidence } 
 import { ClientEvents } from './client-events.ts'
 import { CompletionOutcomes } from './completion-outcomes.ts'
 import { addInvocations, CompletionEvidence } from './completions-alone.ts'
-import { type IndexedEvent, sortByTime } from './event-order.ts'
+import { type IndexedEvent, type OrderedEvents, sortByTime } from './event-order.ts'
 import { fileChunks } from './file-chunks.ts'
 import { detectionWindow, TupleEvidence } from './independent.ts'
 import { detectOrderConflicts } from './order-conflicts.ts'
@@ -125,6 +125,8 @@ export interface OpenFile extends OpenHistory {
 export interface SharedReadState {
   readonly notes?: ReadNotes
   readonly clock?: HistoryClock
+  /** The nanoseconds to add to the times of this file. */
+  readonly offsetNs?: number
   /** Whether the consumer discards each event, so that only a table's rows count towards the memory limit. */
   readonly isStreamed?: boolean
 }
@@ -173,8 +175,8 @@ export function openHistory(chunks: Iterable<Uint8Array>, options: ReadOptions):
 export function readHistory(chunks: Iterable<Uint8Array>, options: ReadOptions): ReadHistory {
   validateOptions('readHistory', options, readOptionNames, badHistoryOption)
   const file = openFile(chunks, options)
-  const { history, isSorted } = readInOrder(file, file.events)
-  return { ...publicFields(file), events: history, history, isSorted }
+  const read = readInOrder(file, file.events)
+  return { ...publicFields(file), ...read, events: read.history }
 }
 
 function publicFields({ header, times, clients, ties, fileIndex, close, restartClock, ...open }: OpenFile): OpenHistory {
@@ -182,10 +184,7 @@ function publicFields({ header, times, clients, ties, fileIndex, close, restartC
 }
 
 /** Reads all events of a file, and sorts them if its lines are not in the order in which the events happened. */
-export function readInOrder(
-  file: OpenFile,
-  events: Iterable<HistoryEvent<Value>>,
-): { readonly history: HistoryEvent<Value>[]; readonly isSorted: boolean } {
+export function readInOrder(file: OpenFile, events: Iterable<HistoryEvent<Value>>): OrderedEvents & { readonly isSorted: boolean } {
   const history: HistoryEvent<Value>[] = []
   const indexes: (number | undefined)[] = []
   for (const event of events) {
@@ -193,9 +192,9 @@ export function readInOrder(
     indexes.push(file.fileIndex)
   }
   const { order } = file.clients
-  if (order.isFileOrder && !order.needsIndexOrder) return { history, isSorted: false }
+  if (order.isFileOrder && !order.needsIndexOrder) return { history, annotations: file.annotations, isSorted: false }
   const indexed = history.map((event, i): IndexedEvent => ({ event, fileIndex: indexes[i] }))
-  return { history: sortByTime(indexed, file.ties), isSorted: true }
+  return { ...sortByTime(indexed, file.annotations, file.ties), isSorted: true }
 }
 
 /** Opens a history whose events come in the order of its lines, except that neighbours with equal times are arranged. */
@@ -307,6 +306,7 @@ function buildReader(source: TextSource, options: ReadOptions, shared: SharedRea
     allowsMixedKeys: format === 'counterpoint' || notes.context.spec?.partition !== undefined,
     canMap: format === 'jepsen-json',
     clock,
+    offsetNs: shared.offsetNs ?? 0,
     // An alternative meaning may turn a completion into an info, after which its process continues.
     renumber: options.renumber === true || notes.context.alternatives !== undefined,
     mended,

@@ -117,10 +117,20 @@ export function withDefaultVersions(open: HistoryFiles, options: VerifyOperation
   return open.timed ? options : { ...options, versions: options.versions ?? 'sequential' }
 }
 
-/** Returns the gap of a file, which has been read, whose clock is so coarse that it orders no two calls. */
+/** Returns the gap of a history, which has been read, whose clock is so coarse that it orders no two calls, or whose files share none. */
 export function listOrderGaps({ found }: HistoryFiles): Gap[] {
+  const { isOneTie, unaligned } = found()
+  const remedy = 'Record them again with the default clock, or give all recorders one clock.'
+  if (unaligned !== null) return [createGap('unordered-calls', { cause: unaligned, remedy })]
   const cause = 'All calls have the same timestamp, so none precedes a call of another client.'
-  return found().isOneTie ? [createGap('unordered-calls', { cause })] : []
+  return isOneTie ? [createGap('unordered-calls', { cause })] : []
+}
+
+/** Returns the warning for a violation of a level that depends on real time, if the times may come from several clocks. */
+export function describeSkew({ found }: HistoryFiles): string[] {
+  const { severalClocks, unaligned } = found()
+  if (severalClocks === null) return []
+  return [`${unaligned ?? `The calls are ordered by their timestamps, but ${severalClocks}.`} Clock skew may explain the violation.`]
 }
 
 /** The levels that depend only on the order within each process. */

@@ -262,7 +262,7 @@ describe('files', () => {
     record.save(path)
     expect(
       readFileSync(path, 'utf8').startsWith(
-        name.endsWith('.edn') ? '; counterpoint: --nil value --no-independent\n{:process 0' : '{"counterpoint"',
+        name.endsWith('.edn') ? '; counterpoint: --nil value --no-independent --clock custom\n{:process 0' : '{"counterpoint"',
       ),
     ).toBe(true)
     expect(readHistoryFile(path).history).toEqual(record.history)

@@ -7,16 +7,18 @@ import { badArgument, thrownText } from '../../core/errors.ts'
 import { HistoryError } from '../../core/history-error.ts'
 import { badHistoryOption } from '../../core/history-options.ts'
 import { validateOptions } from '../../core/options.ts'
+import { redact } from '../../core/redact.ts'
 import type { Completion, History, HistoryEvent, Value } from '../../properties/index.ts'
 import { classifyText } from '../../properties/outcome-fields.ts'
-import { recordedHistories } from '../../properties/review/calls.ts'
+import { attachRecording, type FaultEvent } from '../../properties/recording.ts'
 import type { Caller } from '../formats/process-lanes.ts'
 import type { WrittenFormat } from '../formats/write.ts'
 import { ProcessNames } from '../reading/process-names.ts'
 import { ClientProcesses } from './client-processes.ts'
 import { copyResult, plainCopy } from './plain-copy.ts'
+import { startClock } from './recorder-clock.ts'
 import { saveHistory } from './save-history.ts'
-import { resolveTimeout, runOperation, startClock, TimeoutError } from './timeouts.ts'
+import { resolveTimeout, runOperation, TimeoutError } from './timeouts.ts'
 
 /** The failed call that is passed to the `errors` option. */
 export interface RecordedCall {
@@ -45,6 +47,8 @@ export interface RecorderOptions {
 export interface CallOptions<T> {
   /** The object that the operation applies to, if the history has several. */
   readonly key?: Value
+  /** The name of the server that the call is sent to, which timelines show. */
+  readonly node?: string
   /** Marks a read that is made after the system has settled. `eventual` and `no-lost-writes` then check only the marked reads. */
   readonly final?: boolean
   /** Maps the result to the plain data that is recorded. By default the result itself is recorded. */
@@ -77,6 +81,15 @@ export interface Recorder {
    * @throws RangeError if the ID is already in use
    */
   client(process?: number | string): RecordingClient
+  /**
+   * Notes that the test has just injected or ended a fault. Timelines show it, and it does not affect the verdict.
+   * @param detail plain data, such as the name of a node
+   * @example
+   * record.fault('kill', 'n1')
+   */
+  fault(name: string, detail?: unknown): void
+  /** The faults so far. */
+  readonly faults: readonly FaultEvent[]
   /** The events so far. */
   readonly history: History
   /**
@@ -100,19 +113,21 @@ export function recorder(options: RecorderOptions = {}): Recorder {
   validateOptions('recorder', options, { clock: true, timeMs: true, timeoutMs: true, errors: true }, badHistoryOption)
   const defaultTimeoutMs = resolveTimeout('recorder', options)
   const events: HistoryEvent[] = []
-  const clock = options.clock ?? startClock()
+  const faults: FaultEvent[] = []
+  const { read: clock, findOrigin } = startClock(options.clock)
   const names = new ProcessNames()
+  const copyHistory = (): History => attachRecording([...events], { faults: [...faults], findOrigin })
   return {
     client: (process) => {
       if (process !== undefined && names.has(process)) throw badArgument(`process ${process} already exists`, RangeError)
       return clientOf(process === undefined ? names.allocate(undefined) : names.claim(process))
     },
+    fault: (name, detail) => void faults.push(createFault(name, detail, events.length, clock())),
+    faults,
     get history() {
-      const history = [...events]
-      recordedHistories.add(history)
-      return history
+      return copyHistory()
     },
-    save: (path, format) => saveHistory(events, path, format),
+    save: (path, format) => saveHistory(copyHistory(), path, format),
   }
 
   function clientOf(first: number | string): RecordingClient {
@@ -122,14 +137,15 @@ export function recorder(options: RecorderOptions = {}): Recorder {
         validateOptions(
           `call of ${f}`,
           callOptions,
-          { key: true, final: true, result: true, timeMs: true, timeoutMs: true },
+          { key: true, node: true, final: true, result: true, timeMs: true, timeoutMs: true },
           badHistoryOption,
         )
         const timeoutMs = resolveTimeout(`call of ${f}`, callOptions) ?? defaultTimeoutMs
         const call = recordedCall(f, input, callOptions.key)
         const caller = processes.take()
         const { process } = caller
-        push(caller, 'invoke', call, call.input, callOptions.final ? { final: true } : {})
+        const { final, node } = callOptions
+        push(caller, 'invoke', call, call.input, { ...(final && { final: true }), ...(node !== undefined && { node: String(node) }) })
         const result = await runOperation(run, timeoutMs, f).catch((error: unknown) => {
           const outcome: unknown = classifyError(error, call, options)
           const hasFailed = outcome === 'fail' || outcome === 'unsent'
@@ -168,11 +184,17 @@ export function recorder(options: RecorderOptions = {}): Recorder {
   }
 }
 
-type EventFields = Pick<HistoryEvent, 'final' | 'observed' | 'error'>
+type EventFields = Pick<HistoryEvent, 'final' | 'observed' | 'error' | 'node'>
 
-/** Returns the name and the first line of the message of an error. */
+/** @throws TypeError if the fault has no name */
+export function createFault(name: string, detail: unknown, index: number, time: number): FaultEvent {
+  if (typeof name !== 'string' || name === '') throw badArgument("fault: expected a name, as in fault('kill', 'n1')")
+  return { index, f: name, value: plainCopy(detail, `the detail of the fault ${name}`), time }
+}
+
+/** Returns the name and the first line of the message of an error, without the credentials of any URL, since the text is saved. */
 export function describeError(error: unknown): string {
-  const text = thrownText(error).split('\n', 1).join().slice(0, 200)
+  const text = redact(thrownText(error).split('\n', 1).join()).slice(0, 200)
   return error instanceof Error && !text.startsWith(error.name) ? `${error.name}: ${text}` : text
 }
 

@@ -1,5 +1,4 @@
-/** Timeouts and timestamps of the recorders. Both keep working under fake timers. */
-import { clock } from '../../core/clock.ts'
+/** The timeouts of the recorders, which keep working under fake timers. */
 import { badHistoryOption } from '../../core/history-options.ts'
 import { limitRule, validateOptions } from '../../core/options.ts'
 import { settlesWithin, startRealTimer } from '../../core/timers.ts'
@@ -40,20 +39,5 @@ function startRealAndFakeTimer(delayMs: number, callback: () => void): () => voi
   return () => {
     clearTimeout(timer)
     cancelRealTimer()
-  }
-}
-
-/**
- * Returns a clock that counts nanoseconds from now. It follows fake time if a test advances it, for example to expire a lease, and real
- * time otherwise.
- */
-export function startClock(): () => number {
-  let [lastTest, lastReal] = [process.hrtime.bigint(), clock.wall()]
-  let elapsed = 0
-  return () => {
-    const [test, real] = [process.hrtime.bigint(), clock.wall()]
-    elapsed += test > lastTest ? Number(test - lastTest) : Math.round(1e6 * (real - lastReal))
-    ;[lastTest, lastReal] = [test, real]
-    return elapsed
   }
 }

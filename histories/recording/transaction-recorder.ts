@@ -12,15 +12,16 @@ import { isList, showValue } from '../../core/value.ts'
 import type { Completion, History, HistoryEvent, Value } from '../../properties/index.ts'
 import { compilePredicate, type RowPredicate } from '../../properties/isolation/predicates/predicate.ts'
 import { parseRows } from '../../properties/isolation/table/rows.ts'
-import { recordedHistories } from '../../properties/review/calls.ts'
+import { attachRecording, type FaultEvent } from '../../properties/recording.ts'
 import type { Caller } from '../formats/process-lanes.ts'
 import type { WrittenFormat } from '../formats/write.ts'
 import { ProcessNames } from '../reading/process-names.ts'
 import { ClientProcesses } from './client-processes.ts'
 import { plainCopy } from './plain-copy.ts'
-import { describeError } from './recorder.ts'
+import { createFault, describeError } from './recorder.ts'
+import { startClock } from './recorder-clock.ts'
 import { saveCheckedHistory } from './save-history.ts'
-import { resolveTimeout, runOperation, startClock, TimeoutError } from './timeouts.ts'
+import { resolveTimeout, runOperation, TimeoutError } from './timeouts.ts'
 
 /** The options of `transactionRecorder`. */
 export interface TransactionRecorderOptions {
@@ -83,6 +84,8 @@ export interface TransactionRecorder {
    * @throws TimeoutError if the timeout expires; the outcome is then unknown
    */
   run<T>(process: number | string, body: (transaction: RecordedTransaction) => T | PromiseLike<T>): Promise<T>
+  /** Notes a fault, as `Recorder.fault` does. */
+  fault(name: string, detail?: unknown): void
   /** The events so far. */
   readonly history: History<Value>
   /**
@@ -125,8 +128,10 @@ interface DeferredEvent {
 export function transactionRecorder(options: TransactionRecorderOptions = {}): TransactionRecorder {
   validateOptions('transactionRecorder', options, { clock: true, timeMs: true, timeoutMs: true, isAbort: true }, badHistoryOption)
   const timeoutMs = resolveTimeout('transactionRecorder', options)
-  const clock = options.clock ?? startClock()
+  const { read: clock, findOrigin } = startClock(options.clock)
   const moments: DeferredEvent[] = []
+  const faults: FaultEvent[] = []
+  const copyHistory = (): History<Value> => attachRecording(moments.map(eventOf), { faults: [...faults], findOrigin })
   const names = new ProcessNames()
   const clients = new Map<string, ClientProcesses>()
   return {
@@ -143,12 +148,11 @@ export function transactionRecorder(options: TransactionRecorderOptions = {}): T
         throw error
       }
     },
+    fault: (name, detail) => void faults.push(createFault(name, detail, moments.length, clock())),
     get history() {
-      const history = moments.map(eventOf)
-      recordedHistories.add(history)
-      return history
+      return copyHistory()
     },
-    save: (path, format) => saveCheckedHistory(moments.map(eventOf), path, { reading: {}, versions: 'real-time' }, format),
+    save: (path, format) => saveCheckedHistory(copyHistory(), path, { reading: {}, versions: 'real-time' }, format),
   }
 
   function begin(client?: number | string): { readonly transaction: RecordedTransaction; readonly attempt: TransactionState } {

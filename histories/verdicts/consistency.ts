@@ -8,7 +8,7 @@ import { lacksOperations } from '../../properties/decision.ts'
 import { type EventList, numberEvents } from '../../properties/history.ts'
 import type { ConsistencyResult, History, Spec, Value, VerifyOptions } from '../../properties/index.ts'
 import { operationsOf } from '../../properties/operation.ts'
-import { recordedHistories } from '../../properties/review/calls.ts'
+import { getRecording } from '../../properties/recording.ts'
 import { listCaveats } from '../../properties/review/rule.ts'
 import type { SampleCaveats } from '../../properties/review/sample.ts'
 import { reconsiderInitialValue } from '../../properties/review/unknown-start.ts'
@@ -73,6 +73,7 @@ export function checkRecordedConsistency<S extends Value>(
       const report = showConsistency(result, {
         colours: false,
         operations,
+        faults: getRecording(events)?.faults ?? [],
         hint: 'raise timeMs or memoryBytes, or check a shorter history',
       })
       const checking = pickOptions({ ...verifying, level }, verifyOperationsOptionNames)
@@ -99,11 +100,8 @@ export function historyOf(recorded: unknown): History {
 /** Like `historyOf`, but does not number the events. */
 function eventsOf(recorded: unknown): EventList {
   const history = isRecorder(recorded) ? recorded.history : recorded
-  if (isRecorder(recorded) && Array.isArray(history)) {
-    if (history.length === 0) throw badArgument('the recorder is empty; run the tested operations through it')
-    // The recorder may belong to another copy of this package.
-    if ('save' in recorded) recordedHistories.add(history)
-  }
+  if (isRecorder(recorded) && Array.isArray(history) && history.length === 0)
+    throw badArgument('the recorder is empty; run the tested operations through it')
   if (Array.isArray(history) && history.every(isEvent)) return history
   throw badArgument('expected a history or a recorder')
 }

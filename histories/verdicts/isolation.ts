@@ -6,9 +6,10 @@ import { type OptionRules, validateOptions } from '../../core/options.ts'
 import type { History, IsolationLevel, Value } from '../../properties/index.ts'
 import { tableOf } from '../../properties/isolation/table/table-builder.ts'
 import { transactionsOf } from '../../properties/isolation/table/transactions-of.ts'
-import { recordedHistories } from '../../properties/review/calls.ts'
+import { getRecording } from '../../properties/recording.ts'
 import { listCaveats } from '../../properties/review/rule.ts'
 import { showIsolation } from '../drawing/show-isolation.ts'
+import type { SavedCheck } from '../formats/file-header.ts'
 import { saveAndDescribe } from '../recording/save-history.ts'
 import { historyOf, type RecordingVerdict } from './consistency.ts'
 import { reviewUserTransactions, type UserIsolationOptions, userIsolationOptionNames } from './review-isolation.ts'
@@ -36,15 +37,16 @@ export function checkRecordedIsolation(recorded: unknown, level: IsolationLevel,
   const history = historyOf(recorded)
   const { save, initial, failOnWarning: _, ...verifyOptions } = options
   const table = tableOf(transactionsOf(history as History<Value>), initial === undefined ? {} : { initial })
-  const source = { initial, hasOneClock: recordedHistories.has(history) }
+  const source = { initial, hasOneClock: getRecording(history) !== undefined }
   const { result, versions, ...review } = reviewUserTransactions(table, { ...verifyOptions, levels: [level] }, source)
   const { neverWritten } = verifyOptions
   const reading = { ...(neverWritten && { neverWritten }), ...(initial !== undefined && { initial }) }
-  const check = { reading, ...(versions === 'real-time' && { versions }) }
+  const saved = versions === 'real-time' ? versions : options.versions === undefined ? undefined : 'any'
+  const check: SavedCheck = { reading, ...(saved && { versions: saved }) }
   return {
     verdict: result.levels[0]?.verdict ?? 'unknown',
     text: () => showIsolation(result, { model: 'transactions', colours: false, hint: 'raise timeMs, or check a shorter history' }),
     caveats: listCaveats(review, history),
-    save: () => saveAndDescribe(history, save, Object.keys(reading).length === 0 && versions !== 'real-time' ? undefined : check),
+    save: () => saveAndDescribe(history, save, Object.keys(reading).length === 0 && saved === undefined ? undefined : check),
   }
 }

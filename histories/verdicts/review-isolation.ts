@@ -22,11 +22,11 @@ export const userIsolationOptionNames: OptionRules<UserIsolationOptions> = {
   versions: ['any', 'sequential', 'real-time', 'linearizable'],
 }
 
-/** What is known about a history of transactions beyond its table. */
+/** The initial value and the clock of a history of transactions, which its table does not record. */
 interface TransactionSource {
   /** The initial value that the user has stated, which rules out rows that predate the history. */
   readonly initial: Value | undefined
-  /** Whether one recorder's clock has timed all transactions. */
+  /** Whether recorders have timed all transactions with one clock. */
   readonly hasOneClock: boolean
 }
 

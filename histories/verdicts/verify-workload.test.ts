@@ -34,9 +34,9 @@ describe('verifyWorkloadFile', () => {
   })
 
   it('suggests the mapping for all unknown operations, which then works', () => {
-    const text = '[0 :invoke :Add 1]\n[0 :ok :Add 1]\n[0 :invoke :get nil]\n[0 :ok :get 1]\n'
-    expect(() => verifyText(text, { model: 'counter' })).toThrow('add --map f.Add=add,f.get=read)')
-    expect(verifyText(text, { model: 'counter', map: { 'f.Add': 'add', 'f.get': 'read' } }).decision.verdict).toBe('holds')
+    const text = '[0 :invoke :Add 1]\n[0 :ok :Add 1]\n[0 :invoke :Read nil]\n[0 :ok :Read 1]\n'
+    expect(() => verifyText(text, { model: 'counter' })).toThrow('add --map f.Add=add,f.Read=read)')
+    expect(verifyText(text, { model: 'counter', map: { 'f.Add': 'add', 'f.Read': 'read' } }).decision.verdict).toBe('holds')
   })
 
   it('returns the verdict with its model and evidence', () => {

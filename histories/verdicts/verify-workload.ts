@@ -12,6 +12,7 @@ import { isList, isRecord, keyOf } from '../../core/value.ts'
 import type { HistoryEvent, Reading, Value, WorkloadDecision, WorkloadName } from '../../properties/index.ts'
 import { workloads } from '../../properties/isolation/workloads/index.ts'
 import { UnknownOperationsError } from '../../properties/isolation/workloads/objects.ts'
+import { completeCaveats } from '../../properties/review/calls.ts'
 import { concludeWorkload, getFormalVerdict } from '../../properties/review/workloads.ts'
 import type { FieldMap } from '../formats/field-map.ts'
 import type { FormatName } from '../formats/formats.ts'
@@ -28,7 +29,7 @@ import {
 } from '../reading/history-files.ts'
 import type { HistoryRepairs } from '../reading/repairs.ts'
 import { openTiesReason, separateOverlaps, settleOpenTies } from '../reading/ties.ts'
-import { listOrderGaps } from '../reading/time-requirements.ts'
+import { describeSkew, listOrderGaps } from '../reading/time-requirements.ts'
 import { reviewAmbiguities } from './ambiguities.ts'
 import { inferWorkload } from './infer-workload.ts'
 import { suggestOperationMapping } from './unknown-operations.ts'
@@ -140,7 +141,8 @@ function checkWorkload(path: string, options: VerifyWorkloadOptions, notes: Read
       ? settleOpenTies(history, open.ties.ordersClients, undefined, (events) => check([...separateOverlaps(events)]))
       : 'confirmed'
   const undecided: WorkloadDecision = { ...found, verdict: 'unknown', findings: [], counts: new Map(), note: openTiesReason }
-  const decision = settled === 'confirmed' ? found : settled === 'open' ? undecided : settled
+  const first = settled === 'confirmed' ? found : settled === 'open' ? undecided : settled
+  const decision = getFormalVerdict(first) === 'holds' ? { ...first, ...completeCaveats([first], open.found().calls) } : first
   return {
     kind: 'workload',
     file,
@@ -159,6 +161,7 @@ function checkWorkload(path: string, options: VerifyWorkloadOptions, notes: Read
     gaps: listOrderGaps(open),
     untested: describeSkippedReads(history, nil),
     warnings: [
+      ...(decision.verdict === 'violated' ? describeSkew(open) : []),
       ...describeUnusedReadOptions(open, options),
       ...describeUnusedOptions([['--nil', nil !== undefined && !history.some(isNilRead), 'no read returned nil']]),
     ],
@@ -173,7 +176,7 @@ function describeUnknownWorkload(history: readonly HistoryEvent<Value>[]): strin
 }
 
 function isNilRead({ f, type, value }: HistoryEvent<Value>): boolean {
-  return f === 'read' && type === 'ok' && value === null
+  return (f === 'read' || f === 'get') && type === 'ok' && value === null
 }
 
 /** Rewrites the reads of nil whose meaning differs from the workload's default. */

@@ -6,7 +6,9 @@ import { sortBy } from '../../core/collections.ts'
 import { type Style, type StyledText, span, textWidth, visible } from '../../core/text/text.ts'
 import { unbreakable, wrapKeepingPhrases } from '../../core/text/unbreakable-text.ts'
 import { operationText, shortened } from '../operation-text.ts'
+import type { FaultEvent } from '../recording.ts'
 import type { Operation } from '../spec.ts'
+import { formatFault, selectFaults } from './faults.ts'
 import { type Band, type Bar, type BarWidth, isOpen, layOut } from './picture-layout.ts'
 
 interface RowOptions {
@@ -20,23 +22,31 @@ interface RowOptions {
   readonly textOf?: (operation: Operation, width: number) => string
   /** The trace step of each call or return, indexed like the events. If present, each band has an axis of step numbers. */
   readonly steps?: readonly number[]
+  /** The faults of the run. Those near the operations get a lane of their own. */
+  readonly faults?: readonly FaultEvent[]
 }
+
+/** The most faults in one timeline. */
+const maxFaults = 6
 
 /** The minimum width of a timeline, in columns. Smaller requests are raised to it. */
 export const widthMin = 40
 
 /** Returns the timeline and its legend as styled lines. */
 export function operationRows(
-  operations: readonly Operation[],
-  { width: requestedWidth = 80, mark = new Set(), core, textOf = operationText, steps }: RowOptions,
+  calls: readonly Operation[],
+  { width: requestedWidth = 80, mark = new Set(), core, textOf = operationText, steps, faults = [] }: RowOptions,
 ): StyledText[] {
-  if (operations.length === 0) return []
+  if (calls.length === 0) return []
+  const near = selectFaults(faults, calls, Number.POSITIVE_INFINITY)
+  const markers = new Map(near.slice(-maxFaults).map((fault, i) => [toMarker(fault, i), fault]))
+  const operations = [...markers.keys(), ...calls]
   const width = Math.max(requestedWidth, widthMin)
   const names = new Map(
     operations.map(({ process }) => [process, fitToColumns(nameOf(process), Math.max(heading.length, Math.floor(width / 6)))]),
   )
   const margin = Math.max(heading.length, ...[...names.values()].map(textWidth))
-  const differs = operations.some(({ id }) => core !== undefined && !core.has(id))
+  const differs = calls.some(({ id }) => core !== undefined && !core.has(id))
   const drawing: TimelineStyle = {
     name: (process) => names.get(process) ?? '',
     margin,
@@ -44,7 +54,14 @@ export function operationRows(
     mark,
     heavy: (id) => differs && (mark.has(id) || core?.has(id) === true),
     light: (id) => differs && !mark.has(id) && core?.has(id) !== true,
-    textOf,
+    textOf: (operation, room) => {
+      const fault = markers.get(operation)
+      if (fault !== undefined) return formatFault(fault, room)
+      const node = operation.node === undefined ? '' : ` @${shortened(visible(String(operation.node)), Math.max(3, Math.floor(room / 3)))}`
+      return `${textOf(operation, room - [...node].length)}${node}`
+    },
+    isFault: (operation) => markers.has(operation),
+    omittedFaults: near.length - markers.size,
     label: (operation) => operationText(operation),
   }
   const eventWidth = steps === undefined ? 1 : String(steps.at(-1)).length + 1
@@ -56,6 +73,12 @@ export function operationRows(
     ...bandRows(band, { ...drawing, label }),
   ])
   return [...rows, ...legend(bands, drawing)]
+}
+
+/** Returns the placeholder by which the i-th fault is laid out: an operation between the fault's neighbouring events. */
+function toMarker({ index, f }: FaultEvent, i: number): Operation {
+  const call = index - 1 + (i + 1) / (maxFaults + 1)
+  return { id: -1 - i, process: 'faults', key: undefined, f, input: null, output: null, completion: 'ok', call, return: call }
 }
 
 /** Returns a line with the number of a step above each call and return of the band. */
@@ -80,6 +103,8 @@ interface TimelineStyle {
   readonly heavy: (id: number) => boolean
   readonly light: (id: number) => boolean
   readonly textOf: NonNullable<RowOptions['textOf']>
+  readonly isFault: (operation: Operation) => boolean
+  readonly omittedFaults: number
   readonly label: (operation: Operation) => string
 }
 
@@ -88,7 +113,7 @@ function fitBands(
   operations: readonly Operation[],
   columns: number,
   eventWidth: number,
-  { mark, textOf }: TimelineStyle,
+  { mark, textOf, isFault }: TimelineStyle,
 ): { readonly bands: Band[]; readonly label: TimelineStyle['label'] } {
   const longest = columns - openExtra - bandExtra - eventWidth
   for (const labelMax of [60, 40, 28, 20]) {
@@ -102,12 +127,14 @@ function fitBands(
       operations.map((operation) => [operation, labelOf((width) => textOf(operation, width), mark.has(operation.id), labelMax)]),
     )
     const label: TimelineStyle['label'] = (operation) => labels.get(operation) ?? ''
-    const barWidth: BarWidth = (operation) => textWidth(label(operation)) + (isOpen(operation) ? openExtra : returnedExtra)
+    const barWidth: BarWidth = (operation) =>
+      textWidth(label(operation)) + (isFault(operation) ? faultExtra : isOpen(operation) ? openExtra : returnedExtra)
     return { bands: layOut(operations, columns, barWidth, eventWidth), label }
   }
 }
 
-/** The columns that a bar needs beside its label, in `├─ label ─┤` and `├─ label ╌╌ ?`, and that a band needs for continuation marks. */
+/** The columns that a bar needs beside its label, in `├─ label ─┤`, `├─ label ╌╌ ?` and `▼ label`, and that a band needs for continuation marks. */
+const faultExtra = 2
 const returnedExtra = 6
 const openExtra = 8
 const bandExtra = 2
@@ -149,7 +176,11 @@ function bandRows({ lanes, stillOpen }: Band, drawing: TimelineStyle): StyledTex
 
 const stillOpenMax = 6
 
-function drawBar({ operation, from, to, begun, continues }: Bar, { heavy, label }: TimelineStyle): string {
+function drawBar({ operation, from, to, begun, continues }: Bar, { heavy, label, isFault }: TimelineStyle): string {
+  if (isFault(operation))
+    return begun
+      ? ' '.repeat(to - from + 1)
+      : `▼ ${label(operation)}${' '.repeat(to - from + 1 - faultExtra - textWidth(label(operation)))}`
   const [start, end, line, dashed] = heavy(operation.id) ? '┣┫━╍' : '├┤─╌'
   const open = isOpen(operation)
   const left = `${begun ? '…' : start}${line} ${label(operation)} `
@@ -157,18 +188,22 @@ function drawBar({ operation, from, to, begun, continues }: Bar, { heavy, label 
   return `${left}${(open ? dashed : line)?.repeat(to - from + 1 - textWidth(left) - right.length)}${right}`
 }
 
-function styleOf({ operation: { id } }: Bar, { mark, light }: TimelineStyle): Style | undefined {
+function styleOf({ operation }: Bar, { mark, light, isFault }: TimelineStyle): Style | undefined {
+  const { id } = operation
+  if (isFault(operation)) return 'yellow'
   return mark.has(id) ? ['bold', 'red'] : light(id) ? 'dim' : undefined
 }
 
 /** Explains the symbols that occur in the timeline. */
-function legend(bands: readonly Band[], { mark, heavy, width }: TimelineStyle): StyledText[] {
+function legend(bands: readonly Band[], { mark, heavy, width, isFault, omittedFaults }: TimelineStyle): StyledText[] {
   const bars = bands.flatMap(({ lanes }) => lanes.flatMap((lane) => lane.bars))
   const signs: readonly (readonly [string, (bar: Bar) => boolean])[] = [
     ['✗ cannot be explained', ({ operation }) => mark.has(operation.id)],
     ['━ part of the conflict', ({ operation }) => heavy(operation.id)],
     ['? never returned', ({ operation }) => isOpen(operation)],
-    ['… continues in the next part', ({ continues }) => continues],
+    [`▼ fault${omittedFaults === 0 ? '' : ` (${omittedFaults} earlier not shown)`}`, ({ operation }) => isFault(operation)],
+    ['@ node', ({ operation }) => operation.node !== undefined],
+    ['… continues in the next part', ({ operation, continues }) => continues && !isFault(operation)],
   ]
   const shown = signs.filter(([, isShown]) => bars.some(isShown)).map(([meaning]) => meaning)
   return shown.length === 0 ? [] : [[], ...wrapKeepingPhrases([span(shown.map(unbreakable).join('   '), 'dim')], { width })]

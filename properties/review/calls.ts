@@ -1,12 +1,10 @@
 /** Finds out whether enough calls of a history were *answered*, with a result or a refusal, for a pass to mean anything. */
-import type { Caveats } from '../../core/caveats.ts'
-import { groupBy, sortBy } from '../../core/collections.ts'
+import { type Caveats, type MergedCaveats, mergeCaveats } from '../../core/caveats.ts'
 import { createGap, formatGapName, type Gap, getGapKind } from '../../core/gaps.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
+import { visible } from '../../core/text/text.ts'
 import type { EventList } from '../history.ts'
-
-/** The histories that recorders have returned. Their events are ordered by one clock, and a call without a completion is still running. */
-export const recordedHistories: WeakSet<object> = new WeakSet()
+import { getRecording } from '../recording.ts'
 
 /** The number of calls from which a proportion is taken for a mistake. A short generated history may have any by chance. */
 export const manyCalls = 20
@@ -64,11 +62,34 @@ export class AnswerTally {
   }
 }
 
-/** Reviews the calls of a recorder that have not returned, which usually means that an `await` is missing. */
-export function reviewPendingCalls(events: EventList): Caveats {
-  if (!recordedHistories.has(events)) return {}
+/** The error of a call, or of `count` calls. */
+interface CallError {
+  readonly f: string
+  readonly error?: string
+  readonly count?: number
+}
+
+/** The facts about the calls of a history that are lost when its events become operations. */
+export interface CallSummary {
+  readonly errors: readonly CallError[]
+  /** The numbers of calls with and without a completion, if a recorder has made the history. */
+  readonly recorded?: { readonly finished: number; readonly pending: number } | undefined
+}
+
+export function summarizeCalls(events: EventList): CallSummary {
+  if (getRecording(events) === undefined) return { errors: events }
   const finished = events.filter(({ type }) => type !== 'invoke').length
-  const pending = events.length - 2 * finished
+  return { errors: events, recorded: { finished, pending: events.length - 2 * finished } }
+}
+
+/** Adds the caveats about pending calls, and the commonest error to each gap that is about calls without an answer. */
+export function completeCaveats(parts: readonly Caveats[], { errors, recorded }: CallSummary): MergedCaveats {
+  const { gaps, untested, warnings } = mergeCaveats([...parts, reviewPendingCalls(recorded)])
+  return { gaps: gaps.map((gap) => explainByErrors(gap, errors)), untested, warnings }
+}
+
+/** Reviews the calls of a recorder that have not returned, which usually means that an `await` is missing. */
+function reviewPendingCalls({ finished, pending }: CallSummary['recorded'] = { finished: 0, pending: 0 }): Caveats {
   if (pending === 0) return {}
   const cause = `The results of ${plural(pending, 'pending call')} were not checked.`
   if (pending <= finished) return { untested: [`${cause} Is an await missing?`] }
@@ -77,12 +98,13 @@ export function reviewPendingCalls(events: EventList): Caveats {
   }
 }
 
-/** Adds the commonest recorded error to the cause of a gap that is about calls without an answer. */
-export function explainByErrors(gap: Gap, events: EventList): Gap {
-  const isAbout = (f: string): boolean =>
-    gap.name === formatGapName('never-answered', f) || ['no-reads', 'no-updates', 'mostly-unanswered'].includes(getGapKind(gap))
-  const errors = events.flatMap(({ f, error }) => (typeof error === 'string' && isAbout(f) ? error : []))
-  const [commonest] = sortBy(Object.values(groupBy(errors, (error) => `:${error}`)), ({ length }) => -length)
+function explainByErrors(gap: Gap, errors: readonly CallError[]): Gap {
+  const isAboutAll = ['no-reads', 'no-updates', 'mostly-unanswered'].includes(getGapKind(gap))
+  const counts = new Map<string, number>()
+  for (const { f, error, count = 1 } of errors)
+    if (typeof error === 'string' && (isAboutAll || gap.name === formatGapName('never-answered', f)))
+      counts.set(error, (counts.get(error) ?? 0) + count)
+  const [commonest] = [...counts].sort((a, b) => b[1] - a[1])
   if (commonest === undefined) return gap
-  return { ...gap, cause: `${gap.cause} The commonest error, in ${plural(commonest.length, 'call')}, was "${commonest[0]}".` }
+  return { ...gap, cause: `${gap.cause} The commonest error, in ${plural(commonest[1], 'call')}, was "${visible(commonest[0])}".` }
 }

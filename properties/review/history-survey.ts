@@ -154,13 +154,14 @@ export class HistorySurvey implements PairingListener {
   }
 
   /**
-   * Returns the operations of a custom specification whose failures were omitted although the user did not ask for that.
+   * Returns the operations whose failures were omitted although the user did not ask for that, and may be refusals: those of a custom
+   * specification, and `put-if-absent`.
    * @param given the user's options, without the defaults of the format
    */
   listOmittedFailures(given: Reading): string[] {
     const meaningOf = (f: string, { fail }: Reading): string | undefined => (typeof fail === 'object' ? fail[f] : fail)
     const isOmitted = (f: string): boolean => meaningOf(f, given) === undefined && meaningOf(f, this.reading) !== 'observed'
-    return isCustomSpec(this.#spec) ? [...this.#failed].filter(isOmitted) : []
+    return [...this.#failed].filter((f) => isOmitted(f) && (isCustomSpec(this.#spec) || f === 'put-if-absent'))
   }
 
   /**

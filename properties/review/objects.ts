@@ -1,6 +1,8 @@
 /** The review of a verdict on a history of objects, such as registers and queues. */
+import { createGap } from '../../core/gaps.ts'
 import { type ConsistencyResult, isUnopposed, noSessions } from '../decision.ts'
 import { requirePartition } from '../partition.ts'
+import { isInformativeWatch } from '../specs/etcd-watches.ts'
 import { suggestDeletedAsInitial } from './deleted-as-initial.ts'
 import { reviewObjectActivity } from './object-activity.ts'
 import type { ObjectContext } from './object-context.ts'
@@ -18,6 +20,7 @@ const rules: readonly ReviewRule<ConsistencyResult, ObjectContext>[] = [
   explainMissingSessions,
   reviewObjectActivity,
   (result, { survey }) => (isUnopposed(result) ? { standalone: survey.reviewCalls() } : undefined),
+  reviewWatches,
   describeEchoes,
   describeOmittedFailures,
   reviewFinalReads,
@@ -47,6 +50,13 @@ function explainMissingSessions(result: ConsistencyResult, { listEvents }: Objec
   const reason =
     'the guarantee was not tested: wherever a client has two operations in sequence, one failed, has an unknown result or was ignored'
   return hasSession ? { result: { ...result, decision: { ...noSessions, reason } } } : undefined
+}
+
+function reviewWatches(result: ConsistencyResult, { survey, spec, operations }: ObjectContext): Revision {
+  if (spec.compareWatches === undefined || !survey.calls.has('watch') || !isUnopposed(result)) return undefined
+  if (operations.some(isInformativeWatch)) return undefined
+  const remedy = 'Let each watch return the events that it has received, even if its stream breaks.'
+  return { standalone: { gaps: [createGap('never-answered', { subject: 'watch', cause: 'No watch returned an event.', remedy })] } }
 }
 
 function describeEchoes(result: ConsistencyResult, { survey }: ObjectContext): Revision {

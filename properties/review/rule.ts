@@ -5,7 +5,7 @@
  */
 import { type Caveats, type MergedCaveats, mergeCaveats } from '../../core/caveats.ts'
 import type { EventList } from '../history.ts'
-import { explainByErrors, reviewPendingCalls } from './calls.ts'
+import { completeCaveats, summarizeCalls } from './calls.ts'
 import type { SampleCaveats } from './sample.ts'
 
 /** A reviewed result. Its verdict still ignores the gaps, since those of a sample are known only at its end. */
@@ -43,6 +43,5 @@ export function applyRules<Result, Context>(
  * @param events the history, if it may come from a recorder. It then supplies errors and pending calls.
  */
 export function listCaveats({ caveats, standalone }: Omit<Review<unknown>, 'result'>, events: EventList = []): MergedCaveats {
-  const { gaps, untested, warnings } = mergeCaveats([caveats, ...standalone, reviewPendingCalls(events)])
-  return { gaps: gaps.map((gap) => explainByErrors(gap, events)), untested, warnings }
+  return completeCaveats([caveats, ...standalone], summarizeCalls(events))
 }

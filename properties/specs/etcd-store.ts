@@ -38,6 +38,11 @@ export function matchesResponse(recorded: Value, expected: Value | undefined): b
   return expected !== undefined && equal(recorded, expected)
 }
 
+/** Whether a key equals `keys`, or lies in that half-open range. */
+export function isWithin(key: string, keys: Value): boolean {
+  return isList(keys) ? key >= String(keys[0]) && key < String(keys[1]) : key === keys
+}
+
 /** Strips the colon of a keyword, since Jepsen writes names inside transactions as keywords. */
 export function stripKeyword(name: Value | undefined): string {
   return String(name).replace(/^:/, '')

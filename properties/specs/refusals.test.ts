@@ -10,6 +10,7 @@ import { specs } from './index.ts'
 const refusable: readonly (readonly [model: string, f: string, input: Value])[] = [
   ['cas-register', 'cas', [1, 2]],
   ['key-value', 'cas', [1, 2]],
+  ['key-value', 'put-if-absent', 1],
   ['swap-key-value', 'cas', [1, 2]],
   ['versioned-key-value', 'put', [1, 2]],
   ['versioned-key-value', 'delete', 2],

@@ -196,6 +196,7 @@ export interface HistoryObject {
   readonly operations: readonly DrawnOperation[]
   /** What performs the operations, if it is not called a `process`. */
   readonly actor?: string
+  readonly faults?: readonly DrawnFault[]
   readonly order: OperationOrder | null
   /** The ID of the operation that no valid order can include. */
   readonly failing: number | null
@@ -228,10 +229,19 @@ export interface OrderEntry {
   readonly after: string | null
 }
 
+/** A fault on a timeline. */
+export interface DrawnFault {
+  /** The index of the event that follows the fault. */
+  readonly before: number
+  readonly text: string
+}
+
 export interface DrawnOperation {
   /** The operation's ID, which is unique in the history. */
   readonly id: number
   readonly process: string
+  /** The server that the call was sent to. */
+  readonly node?: string
   /** The operation's label, such as `write 1` or `read → 2`. */
   readonly text: string
   /**
@@ -303,6 +313,7 @@ export interface TransactionsView {
   readonly edges: readonly DependencyEdge[]
   /** True if the history records when transactions began and ended. Otherwise `call` and `return` only reflect their order in it. */
   readonly hasTimes: boolean
+  readonly faults?: readonly DrawnFault[]
   /** Notes on data omitted from the view. */
   readonly notes: readonly string[]
 }

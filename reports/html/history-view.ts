@@ -8,13 +8,14 @@ import { equal } from '../../core/value.ts'
 import { verdictText } from '../../histories/drawing/verdict-text.ts'
 import type { FileVerdict } from '../../histories/verdicts/verify-file.ts'
 import { isResourceLimit } from '../../properties/decision.ts'
+import { formatFault, selectFaults } from '../../properties/drawing/faults.ts'
 import { type ConsistencyResult, keyOf, type Operation, type Spec, showValue, type Value } from '../../properties/index.ts'
 import { splitByObject } from '../../properties/linearizability/linearizable.ts'
 import { possibleResults } from '../../properties/linearizability/possible-results.ts'
 import { describeInvocation, describeOutcome } from '../../properties/linearizability/procedures/wording.ts'
 import { operationText } from '../../properties/operation-text.ts'
 import { assignObjects, reportedKeyOf } from '../../properties/partition.ts'
-import type { DrawnOperation, HistoryObject, HistoryView, OperationOrder, Tone } from './document.ts'
+import type { DrawnFault, DrawnOperation, HistoryObject, HistoryView, OperationOrder, Tone } from './document.ts'
 import { buildOrderEntries } from './order-entries.ts'
 
 /** The maximum length of an operation's text. The page shortens it further to fit its bar. */
@@ -123,12 +124,22 @@ function objectOf(found: FileVerdict, result: ConsistencyResult, operations: rea
   return {
     name: key === undefined ? null : showValue(key, keyWidth),
     operations: shown.map((operation) => operationOf(operation, core)),
+    ...drawFaults(found, shown),
     order: found.operations === null ? null : orderOf(result, ids, shown, found.spec, found.reading.initial ?? found.spec.initial),
     failing: failing?.id ?? null,
     possible: failing === null ? [] : (violated?.states ?? []),
     results: isOfTime && found.operations !== null ? resultsOf(found, operations, failing) : null,
     gap: isOfTime ? gapOf(failing, violated?.core ?? []) : null,
   }
+}
+
+/** Returns the faults of a timeline, if it has any. They are bounded by its length, since every key of a history repeats them. */
+export function drawFaults(
+  { faults = [] }: Pick<FileVerdict, 'faults'>,
+  bars: Parameters<typeof selectFaults>[1],
+): { readonly faults?: readonly DrawnFault[] } {
+  const selected = selectFaults(faults, bars, Math.max(20, bars.length))
+  return selected.length === 0 ? {} : { faults: selected.map((fault) => ({ before: fault.index, text: formatFault(fault, keyWidth) })) }
 }
 
 /** The maximum number of allowed results to list in a headline. */
@@ -192,10 +203,11 @@ function orderOf(
 }
 
 function operationOf(operation: Operation, core: ReadonlySet<number>): DrawnOperation {
-  const { id, process, call, callTime, returnTime } = operation
+  const { id, process, node, call, callTime, returnTime } = operation
   return {
     id,
     process: String(process),
+    ...(node !== undefined && { node: visible(String(node)).slice(0, keyWidth) }),
     text: operationText(operation.objectName === undefined ? { ...operation, key: undefined } : operation, textWidth),
     call,
     return: Number.isFinite(operation.return) ? operation.return : null,

@@ -11,12 +11,13 @@ import { TransactionLabels } from '../../properties/isolation/evidence/transacti
 import { operationsOfTransaction } from '../../properties/isolation/table/scans.ts'
 import { aborted, committed, isRecorded } from '../../properties/isolation/table/transaction-table.ts'
 import type { DependencyEdge, TransactionBar, TransactionsView } from './document.ts'
-import { tones } from './history-view.ts'
+import { drawFaults, tones } from './history-view.ts'
 
 /** The maximum number of transactions in the view. Those nearest to the cycle are chosen. */
 const transactionsMax = 2000
 
-export function transactionsView({ result }: TransactionsVerdict, level: LevelResult): TransactionsView {
+export function transactionsView(found: TransactionsVerdict, level: LevelResult): TransactionsView {
+  const { result } = found
   const { table } = result.facts
   const evidence = collectLevelEvidence(level, result)
   const edges = evidence === null ? [] : drawnEdges(evidence)
@@ -25,6 +26,7 @@ export function transactionsView({ result }: TransactionsVerdict, level: LevelRe
   const shown = selectTransactions(table, labels.transactions)
   const explanation =
     evidence === null ? [] : [...evidence.explanation.because, evidence.explanation.conclusion].filter((line) => line !== '')
+  const bars = barsOf(table, labels, shown, level.because.kind === 'anomaly' ? (level.because.anomaly.steps ?? []) : [])
   return {
     kind: 'transactions',
     level: level.level,
@@ -33,7 +35,8 @@ export function transactionsView({ result }: TransactionsVerdict, level: LevelRe
     happened: evidence && anomalySummary(evidence.name),
     sentence: evidence === null ? sentenceOf(level) : contradictionOf(evidence),
     explanation,
-    transactions: barsOf(table, labels, shown, level.because.kind === 'anomaly' ? (level.because.anomaly.steps ?? []) : []),
+    transactions: bars,
+    ...(table.hasTimes && drawFaults(found, bars)),
     edges: evidence === null ? [] : edges.map((edge) => edgeOf(evidence, edge, explanation)),
     hasTimes: table.hasTimes,
     notes: notesOf(table, shown.length, evidence, level),

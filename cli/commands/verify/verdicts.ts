@@ -53,8 +53,15 @@ function workloadText(found: WorkloadVerdict, { width, colour }: TextOutputOptio
 export function verdictText(found: FileVerdict, { width, colour }: TextOutputOptions, hint: string): string {
   const [result] = found.results
   if (result === undefined) return ''
-  const { file, operations } = found
-  const shown = showConsistency(result, { file, width, colours: colour, hint, ...(operations && { operations }) })
+  const { file, operations, faults } = found
+  const shown = showConsistency(result, {
+    file,
+    width,
+    colours: colour,
+    hint,
+    ...(operations && { operations }),
+    ...(faults && { faults }),
+  })
   return `${shown}${renderLines(formatReadingFooter(found, found.events, describeReadingChoices(found), width), colour)}`
 }
 
@@ -207,7 +214,7 @@ function formatReadingFooter(found: AnyVerdict, events: number, choices: readonl
     plural(events - calls, 'event'),
     ...(calls === 0 ? [] : [areOfOneClient ? 'completions only, no process IDs (session levels assume one client)' : 'completions only']),
     ...(renumbered === 0 ? [] : [`${plural(renumbered, 'process', 'processes')} renumbered`]),
-    ...(annotations === 0 ? [] : [`${plural(annotations, 'annotation')} ignored`]),
+    ...(annotations === 0 ? [] : [plural(annotations, 'fault event')]),
     ...choices,
   ]
   const read = [

@@ -28,7 +28,7 @@ function readEvent(reader: JsonReader): RawEvent {
   event.key = object['key']
   event.index = object['index']
   for (const name in object)
-    if (name === 'observed' || name === 'final' || !(isEventField(name) || isHeaderField(name, object[name])))
+    if (name === 'observed' || name === 'final' || name === 'node' || !(isEventField(name) || isHeaderField(name, object[name])))
       noteOther(event, name, object[name] as Value)
   return event
 }

@@ -80,6 +80,17 @@ export function readCalls(table: RowTable, layout: RowLayout, names: readonly st
       !queries.some((row) => String(table.read(row, resultPath))[0] === '['),
   })
   const hasKeys = isFilled(rows, paths.key)
+  const hasTotals =
+    !notes.context.hasCustomSpec &&
+    !('value' in map) &&
+    (paths.input ?? paths.output ?? paths.type) === undefined &&
+    holdsTotals(table, names, paths.value)
+  if (hasTotals)
+    notes.warn(
+      'totals',
+      () =>
+        `The column ${paths.value} was read as the result of increment. If it is the amount, add ${formatMapOption({ value: paths.value as string })}.`,
+    )
   const custom = notes.context.hasCustomSpec ? notes.context.spec : undefined
   /** Returns whether an operation has a result. A custom specification gets a result of null as it is, and not the argument instead. */
   const hasResult = (f: string): boolean =>
@@ -120,7 +131,8 @@ export function readCalls(table: RowTable, layout: RowLayout, names: readonly st
       const input = record ?? (argumentPath === resultPath || !table.isFilled(row, argumentPath) ? null : dropUnused(f, read(argumentPath)))
       return { row, client, f, key, input: custom === undefined && equal(input, output) ? null : input, output }
     }
-    if (/^(?:write|put|append|enqueue|push)$/.test(f) && paths.type === undefined && record === undefined) {
+    if (hasTotals) return { row, client, f, key, input: null, output: read(paths.value), hasResult: true }
+    if (/^(?:write|put|put-if-absent|append|enqueue|push)$/.test(f) && paths.type === undefined && record === undefined) {
       if (argumentPath === undefined) {
         const option = formatMapOption({ input: proposeValueColumn(table, updates, layout.others) ?? 'COLUMN' })
         throw table.refuse(row, `no column is known to hold the argument of ${f}; add ${option} if that is right`)
@@ -137,6 +149,26 @@ export function readCalls(table: RowTable, layout: RowLayout, names: readonly st
     return { row, client, f, key, input, output: isOwn ? read(paths.output) : input, hasResult: isOwn }
   }
   return { names, at }
+}
+
+/**
+ * Whether a column holds the totals that increments returned, as Redis's INCR does. Totals are dense, and reads stay within them, whereas
+ * a sum of amounts soon exceeds the greatest amount.
+ */
+function holdsTotals(table: RowTable, names: readonly string[], path: string | undefined): boolean {
+  if (path === undefined || !names.every((f) => f === 'increment' || f === 'get' || f === 'read')) return false
+  const totals = new Set<number>()
+  let [increments, unanswered, greatestRead] = [0, 0, Number.NEGATIVE_INFINITY]
+  for (const row of table.rows) {
+    const value = table.isFilled(row, path) ? Number(table.read(row, path)) : Number.NaN
+    if (names[row] !== 'increment') greatestRead = value > greatestRead ? value : greatestRead
+    else if (Number.isNaN(value)) unanswered++
+    else totals.add(value)
+    if (names[row] === 'increment') increments++
+  }
+  const sorted = [...totals].sort((a, b) => a - b)
+  const [least = 0, greatest = 0] = [sorted[0], sorted.at(-1)]
+  return totals.size >= 3 && greatest - least < increments && greatestRead > least && greatestRead <= greatest + unanswered
 }
 
 /** Proposes the column in which `some` rows most often repeat a cell of the other rows, as reads repeat the values of writes. */

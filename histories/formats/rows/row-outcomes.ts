@@ -93,7 +93,7 @@ export class RowOutcomes {
    * field that only other operations use.
    */
   #appliesTo({ name, path }: OutcomeCell, f: string, row: RowIndex, fields: readonly OutcomeField[]): boolean {
-    if (f === 'cas' || findCode(this.#map, 'flag', path) !== undefined) return true
+    if (f === 'cas' || f === 'put-if-absent' || findCode(this.#map, 'flag', path) !== undefined) return true
     const flagged = this.#findFlagged(name, path)
     if (flagged.has(f) || fields.some(({ signal }) => signal !== 'negative' && isFailure(signal))) return true
     const isDone = fields.some(({ signal, value }) => signal === 'present' || (signal === 'success' && value !== false && value !== 0))

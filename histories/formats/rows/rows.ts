@@ -81,8 +81,11 @@ function createEvent({ table, layout }: RowContext, { row, f, key }: RowCall, ot
   for (const path of layout.others) {
     const cell = table.read(row, path)
     if (isBlank(cell)) continue
-    event.others ??= new Map()
-    event.others.set(path, table.isUntyped ? parseCanonicalNumber(cell as string) : cell)
+    if (path === 'node' && typeof cell !== 'object') event.node = String(cell)
+    else {
+      event.others ??= new Map()
+      event.others.set(path, table.isUntyped ? parseCanonicalNumber(cell as string) : cell)
+    }
   }
   return event
 }

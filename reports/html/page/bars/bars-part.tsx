@@ -11,6 +11,7 @@ export const rowHeight = 46
 const barHeight = 31
 const axisHeight = 24
 const statesHeight = 32
+const faultsHeight = 22
 /** State spans up to this many pixels wide are not drawn. */
 const stateMin = 3
 export const namesWidth = 104
@@ -22,8 +23,8 @@ const labelledMax = 1200
 const numberedMin = 0.8
 
 /** Returns the height of the fixed header above the rows. */
-export function headHeight({ states }: Pick<BarLayout, 'states'>): number {
-  return axisHeight + (states.length === 0 ? 0 : statesHeight)
+export function headHeight({ states, faults }: Pick<BarLayout, 'states' | 'faults'>): number {
+  return axisHeight + (states.length === 0 ? 0 : statesHeight) + (faults.length === 0 ? 0 : faultsHeight)
 }
 
 export interface BarHighlights extends Pick<BarEvidence, 'gap'> {
@@ -126,6 +127,7 @@ export function BarsPart({
       ))}
       <rect class="ground" x="0" y="0" width={sight.width} height={head - 2} />
       <States layout={layout} failing={byId.get(failing ?? -1)} xOf={xOf} sight={sight} />
+      <Faults layout={layout} xOf={xOf} sight={sight} />
       <text class="axis" x={namesWidth - 12} y="15" text-anchor="end">
         {layout.actor}
       </text>
@@ -227,6 +229,29 @@ function States({ layout: { states }, failing, xOf, sight }: StatesProperties): 
       <rect class="ground" x="0" y={y} width={namesWidth - 4} height={statesHeight - 8} />
       <text class="axis" x={namesWidth - 12} y={y + 15} text-anchor="end">
         state
+      </text>
+    </>
+  )
+}
+
+/** Draws each fault as a label in the last line of the header, with a line across all rows. */
+function Faults({ layout, xOf, sight }: Omit<StatesProperties, 'failing'>): JSX.Element | null {
+  if (layout.faults.length === 0) return null
+  const y = headHeight(layout) - faultsHeight
+  const seen = layout.faults.filter(({ x }) => xOf(x) >= namesWidth && xOf(x) < sight.width)
+  return (
+    <>
+      {seen.map(({ x, to, text }) => (
+        <g key={x} class="fault">
+          <line x1={xOf(x)} x2={xOf(x)} y1={y + 2} y2={sight.height} />
+          <text x={xOf(x) + 4} y={y + 14}>
+            {fitToWidth(text, xOf(to) - xOf(x) - 8)}
+            <title>{text}</title>
+          </text>
+        </g>
+      ))}
+      <text class="axis" x={namesWidth - 12} y={y + 14} text-anchor="end">
+        faults
       </text>
     </>
   )

@@ -3,8 +3,8 @@
  * as labels and points require.
  */
 import { layOutTimeline, type RankedEvent, type TimelineOperation, type Track } from '../../../../core/tracks.ts'
-import type { HistoryObject, OrderEntry } from '../../document.ts'
-import { textPixels } from './text.ts'
+import type { DrawnFault, HistoryObject, OrderEntry } from '../../document.ts'
+import { textPixels, truncateMiddle } from './text.ts'
 
 export interface BarItem {
   readonly id: number
@@ -42,6 +42,13 @@ export interface StateSpan {
   readonly text: string
 }
 
+/** The instant of a fault. Its label may extend to `to`. */
+interface FaultMark {
+  readonly x: number
+  readonly to: number
+  readonly text: string
+}
+
 export interface Tick {
   readonly x: number
   /** The time at this tick of the axis, in nanoseconds. */
@@ -60,6 +67,7 @@ export interface BarLayout {
   readonly isInTime: boolean
   /** The spans that show the object's successive states, from left to right. The list is empty unless `isInTime`. */
   readonly states: readonly StateSpan[]
+  readonly faults: readonly FaultMark[]
   readonly ticks: readonly Tick[]
   readonly width: number
 }
@@ -75,8 +83,8 @@ const gapRoom = 30
 const openRoom = 26
 const tickGap = 110
 
-/** The annotations of a timeline: an order, the failing operation and the real-time gap. */
-export type BarEvidence = Pick<HistoryObject, 'order' | 'failing' | 'gap' | 'actor'>
+/** The annotations of a timeline: an order, the failing operation, the real-time gap and the faults. */
+export type BarEvidence = Pick<HistoryObject, 'order' | 'failing' | 'gap' | 'actor' | 'faults'>
 
 export const noEvidence: BarEvidence = { order: null, failing: null, gap: null }
 
@@ -85,15 +93,15 @@ export function pointWidth(position: number): number {
   return 11 + 6.5 * String(position).length
 }
 
-export function layOutBars(items: readonly BarItem[], { order, failing, gap, actor = 'process' }: BarEvidence): BarLayout {
+export function layOutBars(items: readonly BarItem[], { order, failing, gap, actor = 'process', faults = [] }: BarEvidence): BarLayout {
   const places = order?.places ?? []
   const { placed, events } = layOutTimeline(items)
   const slots = slotsOf(places, placed)
   const pointGap = pointWidth(places.at(-1)?.position ?? 0) + 3
-  const x = positionsOf(events, slots, pointGap, gap?.before ?? null)
+  const { x, marks } = positionsOf(events, slots, pointGap, gap?.before ?? null, faults)
   const end =
     Math.max(left, ...placed.map((one) => (x[one.call] ?? 0) + minBarWidth(one.item))) + pointGap * (countOf(slots, events.length - 1) + 1)
-  const width = Math.max(end, (x.at(-1) ?? 0) + pointGap * (countOf(slots, events.length - 1) + 2))
+  const width = Math.max(end, marks.at(-1)?.to ?? 0, (x.at(-1) ?? 0) + pointGap * (countOf(slots, events.length - 1) + 2))
   const rowOf = rowsOf(placed)
   const bars = placed.map(
     (one): PlacedBar => ({
@@ -107,7 +115,17 @@ export function layOutBars(items: readonly BarItem[], { order, failing, gap, act
   for (const [{ process }, row] of rowOf) rows[row] = String(process)
   const { points, isInTime } = pointsOf(places, bars, slots, x, width)
   const until = bars.find(({ item }) => item.id === failing)?.to ?? width
-  return { rows, actor, bars, points, isInTime, states: isInTime ? statesOf(places, points, until) : [], ticks: ticksOf(events, x), width }
+  return {
+    rows,
+    actor,
+    bars,
+    points,
+    isInTime,
+    states: isInTime ? statesOf(places, points, until) : [],
+    faults: marks,
+    ticks: ticksOf(events, x),
+    width,
+  }
 }
 
 /** Returns the minimum width of a bar. */
@@ -143,19 +161,35 @@ function countOf({ counts }: PointSlots, slot: number): number {
   return counts.get(slot) ?? 0
 }
 
-/** Returns the leftmost event positions that leave room for every bar and point. */
-function positionsOf(events: readonly RankedEvent<BarItem>[], slots: PointSlots, pointGap: number, beforeGap: number | null): number[] {
+/** The most characters of a fault for which there is room. */
+const faultLabelMax = 32
+
+/** Returns the leftmost positions of the events and the faults that leave room for every bar, point and label. */
+function positionsOf(
+  events: readonly RankedEvent<BarItem>[],
+  slots: PointSlots,
+  pointGap: number,
+  beforeGap: number | null,
+  faults: readonly DrawnFault[],
+): { readonly x: number[]; readonly marks: FaultMark[] } {
   const x: number[] = []
+  const marks: FaultMark[] = []
   const freeAt = new Map<Track, number>()
   let next = left
   for (const [rank, { of, isCall }] of events.entries()) {
+    const index = isCall ? of.item.call : (of.item.return as number)
+    for (let fault = faults[marks.length]; fault !== undefined && fault.before <= index; fault = faults[marks.length]) {
+      const from = Math.max(next, marks.at(-1)?.to ?? 0)
+      marks.push({ x: from, to: from + textPixels(truncateMiddle(fault.text, faultLabelMax)) + labelRoom, text: fault.text })
+      next = from + eventGap
+    }
     const at = Math.max(next, isCall ? (freeAt.get(of.track) ?? 0) : (x[of.call] ?? 0) + minBarWidth(of.item))
     x.push(at)
     const points = countOf(slots, rank)
     next = at + (points === 0 ? eventGap : pointGap * (points + 1)) + (!isCall && of.item.id === beforeGap ? gapRoom : 0)
     if (!isCall) freeAt.set(of.track, at + barGap)
   }
-  return x
+  return { x, marks }
 }
 
 function rowsOf(placed: readonly TimelineOperation<BarItem>[]): Map<Track, number> {

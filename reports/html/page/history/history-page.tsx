@@ -173,10 +173,10 @@ function ObjectPicture({ object, name, title, chosen: asked, onChoose, onStep, n
 }
 
 function itemsOf({ operations, failing }: HistoryObject): readonly BarItem[] {
-  return operations.map(({ id, process, text, call, return: end, callTime, returnTime, steps }) => ({
+  return operations.map(({ id, process, node, text, call, return: end, callTime, returnTime, steps }) => ({
     id,
     process,
-    label: `${id === failing ? '✗ ' : ''}${truncateMiddle(text, labelMax)}${steps === undefined ? '' : ` (${stepsText(steps)})`}`,
+    label: `${id === failing ? '✗ ' : ''}${truncateMiddle(text, labelMax)}${node === undefined ? '' : ` @${truncateMiddle(node, 16)}`}${steps === undefined ? '' : ` (${stepsText(steps)})`}`,
     call,
     return: end,
     callTime,

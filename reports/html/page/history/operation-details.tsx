@@ -13,7 +13,7 @@ interface Properties {
 }
 
 export function OperationDetails({ operation, object, place, onStep }: Properties): JSX.Element {
-  const { id, text, process, call, return: end, callTime, returnTime, isCore, steps } = operation
+  const { id, text, process, node, call, return: end, callTime, returnTime, isCore, steps } = operation
   const { order, failing, possible, results, actor = 'process' } = object
   const isFailing = id === failing
   const got = isFailing ? results : null
@@ -29,6 +29,7 @@ export function OperationDetails({ operation, object, place, onStep }: Propertie
     ...(got === null ? [] : [['returned', got.got, true] as const, ['possible', got.possible.join(' or ') || 'nothing'] as const]),
     ...(isFailing && got === null && possible.length > 0 ? [['possible state', possible.join(' or ')] as const] : []),
     ['by', `${actor} ${process}`],
+    ...(node === undefined ? [] : [['node', node] as const]),
     ['from', describeEvent(call, callTime, steps?.call)],
     ['to', end === null ? 'never returned' : describeEvent(end, returnTime, steps?.return)],
     ...(callTime === null || returnTime === null ? [] : [['took', timeText(returnTime - callTime)] as const]),

@@ -107,7 +107,7 @@ interface TimelineProperties {
 }
 
 function Timeline({
-  view: { transactions, edges, hasTimes },
+  view: { transactions, edges, hasTimes, faults },
   edge,
   first,
   name,
@@ -118,7 +118,8 @@ function Timeline({
 }: TimelineProperties): JSX.Element {
   const [place, go] = usePageLocation()
   const items = useMemo(() => transactions.map(itemOf), [transactions])
-  const layout = useMemo(() => layOutBars(items, noEvidence), [items])
+  const evidence = useMemo(() => ({ ...noEvidence, ...(faults && { faults }) }), [faults])
+  const layout = useMemo(() => layOutBars(items, evidence), [items, evidence])
   const zoom = useZoom(layout.width)
   const chosenEdge = edge === null ? undefined : edges[edge]
   const core = useMemo(
@@ -137,7 +138,7 @@ function Timeline({
     <BarsFrame
       what="transaction"
       items={items}
-      evidence={noEvidence}
+      evidence={evidence}
       layout={layout}
       marks={marks}
       zoom={zoom}
