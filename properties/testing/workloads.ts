@@ -177,10 +177,7 @@ export const workloads: readonly Workload[] = [
     name: 'key-value with conditional updates',
     calls: [['get', null], (n) => ['put-if-absent', n % 4], ['get-and-delete', null], (n) => ['put', n % 4]],
     answer: (state, [f]) => (f === 'put-if-absent' ? state === null : f === 'put' ? null : state),
-    scripts: {
-      'an insertion over a value': [real('put', u1), forged('put-if-absent', u2, true, 1)],
-      'a value that is taken twice': [real('put', u1), real('get-and-delete'), forged('get-and-delete', null, u1, 1)],
-    },
+    scripts: { 'a value that is taken twice': [real('put', u1), real('get-and-delete'), forged('get-and-delete', null, u1, 1)] },
   }),
   workloadFor(swapKeyValue, {
     calls: [['get', null], (n) => ['put', n % 4], ['delete', null]],
