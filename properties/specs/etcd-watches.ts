@@ -186,7 +186,7 @@ function findDisorder({ keys, events, start }: Watch): Finding | null {
   return null
 }
 
-/** Finds an event that no update explains. Revisions before `first` predate the history. */
+/** Finds a revision whose events no update explains. Revisions before `first` predate the history. */
 function findInvention(watch: Watch, { acknowledged, indeterminate }: RevisionIndex, first: number): Finding | null {
   const invented = (event: Change, reason: string, ...others: Operation[]): Finding => [
     `invented an event: it delivered ${describe(event)}, but ${reason}`,
@@ -206,6 +206,12 @@ function findInvention(watch: Watch, { acknowledged, indeterminate }: RevisionIn
           ? invented(event, 'no update can have made that change')
           : invented(event, `that is the revision of ${operationName(owner.operation)}`, owner.operation)
     }
+    const isWhole = ({ puts }: Effect): boolean =>
+      puts.every(({ key }) => !isWithin(key, watch.keys) || events.some((one) => one.key === key))
+    const { operation } = candidates[0] as Effect
+    candidates = candidates.filter(isWhole)
+    if (candidates.length === 0)
+      return [`dropped an event: it delivered only some of the puts of ${operationName(operation)} at revision ${revision}`, operation]
     if (candidates.some((effect) => effect.revision !== undefined)) continue
     const updates = [...new Set(candidates.map(({ operation }) => operation))]
     const ids = updates.map(({ id }) => id).join()
@@ -232,10 +238,9 @@ function findOmission(watch: Watch, { acknowledged, indeterminate, sightings, ab
   ]
   for (const [revision, seen] of sightings)
     for (const { operation, change, until } of seen) {
-      if (!isWithin(change.key, keys)) continue
+      if (revision > horizon || until < watch.start || !isWithin(change.key, keys)) continue
       const latest = findLatest(change.key, until)
-      const isDue = revision >= first && revision <= horizon
-      if (isDue && findLatest(change.key, revision)?.mod_revision !== revision) return dropped(describe(change), operation)
+      if (revision >= first && findLatest(change.key, revision)?.mod_revision !== revision) return dropped(describe(change), operation)
       if (latest !== undefined && latest.mod_revision >= revision && !isSameChange(latest, change))
         return [`delivered ${describe(latest)}, which contradicts ${operationName(operation)}`, operation]
     }
