@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { seeded } from '../../core/random.ts'
 import { effort } from '../../core/testing/effort.ts'
-import { etcd, type HistoryEvent, LinearizabilityStream, type Value, verify } from '../index.ts'
+import { etcd, type HistoryEvent, LinearizabilityStream, type Spec, type Value, verify } from '../index.ts'
 
 type Event = { type: string; key: string; value?: Value; mod_revision: number }
 type Call = readonly [f: string, input: Value, output: Value | 'timeout']
@@ -82,7 +82,9 @@ describe('a watch', () => {
   it('is refused with revisions as text, with updates that lack them, and in a stream', () => {
     expect(() => check(...puts, watch(all, [{ ...first, mod_revision: '2' as never }]))).toThrow('whose revisions are numbers')
     expect(() => check(['put', { key: 'a', value: 1 }, null], watch(all, [first]))).toThrow('event 1: put returned no revision')
-    expect(() => new LinearizabilityStream(etcd).push(toHistory([watch(all, [])])[0] as HistoryEvent)).toThrow('--no-stream')
+    expect(() => new LinearizabilityStream(etcd as unknown as Spec).push(toHistory([watch(all, [])])[0] as HistoryEvent)).toThrow(
+      '--no-stream',
+    )
   })
 })
 
