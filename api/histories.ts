@@ -76,7 +76,7 @@ export { type VerifyWorkloadOptions, verifyWorkloadFile, type WorkloadVerdict } 
 export { type ConsistencyTextOptions, showConsistency } from '../histories/drawing/show-history.ts'
 export { type IsolationTextOptions, showAnomalies, showIsolation } from '../histories/drawing/show-isolation.ts'
 export { type CheckedWorkload, showWorkload, type WorkloadTextOptions } from '../histories/drawing/show-workload.ts'
-export { verdictReport } from '../reports/html/index.ts'
+export { verdictReport } from '../reports/html/verdict-report.ts'
 
 // Running databases
 

@@ -1,9 +1,9 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { cacheUsage } from '../core/cache-usage.ts'
+import { MemoryGauge } from '../core/memory-gauge.ts'
 import { bag, cell, cells, check, defineModel, ids } from './index.ts'
 import { withSettings } from './settings.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
-import { MemoryGauge } from './strategies/memory-gauge.ts'
 import { comparableResult } from './testing/memory-journal.ts'
 import { inWebAssembly } from './testing/settings.ts'
 

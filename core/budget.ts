@@ -1,5 +1,6 @@
 /** Time and memory limits for long computations. */
 import { clock } from './clock.ts'
+import { MemoryGauge } from './memory-gauge.ts'
 
 /** Resource limits for a search. Reaching one gives the verdict `unknown`. */
 export interface BudgetLimits {
@@ -13,6 +14,10 @@ export interface BudgetLimits {
 
 /** Steps between clock checks, which amount to a few milliseconds. */
 const stepsPerClockCheck = 1 << 20
+
+/** The time between two measurements of the heap, by any budget. */
+const msPerHeapCheck = 10
+const heap = { gauge: new MemoryGauge(Number.POSITIVE_INFINITY), checkedAt: 0 }
 
 /**
  * A deadline and a memory limit, enforced cooperatively. The clock starts when the budget is created.
@@ -31,6 +36,7 @@ export class Budget {
   readonly bytes: number
   readonly #onClockCheck: () => void
   #stepsUntilCheck = stepsPerClockCheck
+  #isHeapFull = false
 
   /** @param onClockCheck called on every clock check, so a long search calls it periodically */
   constructor({ seconds = Number.POSITIVE_INFINITY, megabytes = 1024 }: BudgetLimits = {}, onClockCheck: () => void = () => {}) {
@@ -39,15 +45,24 @@ export class Budget {
     this.#onClockCheck = onClockCheck
   }
 
-  /** Returns `'time'` if the deadline has passed, and `null` otherwise. */
-  exhausted(): 'time' | null {
+  /**
+   * Returns `'time'` if the deadline has passed, `'memory'` once the JavaScript heap has been nearly full, and `null` otherwise. The
+   * searches only estimate their memory, and their limit may exceed the heap, whose exhaustion would abort the process.
+   */
+  exhausted(): 'time' | 'memory' | null {
     this.#onClockCheck()
-    return clock.now() >= this.#deadline ? 'time' : null
+    const now = clock.now()
+    if (now >= this.#deadline) return 'time'
+    if (!this.#isHeapFull && Math.abs(now - heap.checkedAt) >= msPerHeapCheck) {
+      heap.checkedAt = now
+      this.#isHeapFull = heap.gauge.freeBytes() < 0
+    }
+    return this.#isHeapFull ? 'memory' : null
   }
 
   /**
    * Counts steps of work, of a few nanoseconds each, and checks the clock after every `stepsPerClockCheck`.
-   * @throws LimitReached if the deadline has passed
+   * @throws LimitReached if the deadline has passed or the heap is full
    */
   spend(steps: number): void {
     this.#stepsUntilCheck -= steps
@@ -56,9 +71,10 @@ export class Budget {
     this.requireTime()
   }
 
-  /** @throws LimitReached if the deadline has passed */
+  /** @throws LimitReached if the deadline has passed or the heap is full */
   requireTime(): void {
-    if (this.exhausted() !== null) throw new LimitReached('time')
+    const limit = this.exhausted()
+    if (limit !== null) throw new LimitReached(limit)
   }
 
   /** @throws LimitReached if `bytes` exceeds the memory limit */

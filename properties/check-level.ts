@@ -14,6 +14,7 @@ import { type LevelName, levelNames, sessionLevels } from './levels/names.ts'
 import { type Assumptions, groupByKey, withBudget } from './levels/problem.ts'
 import { hasSessionOrder } from './levels/session-order.ts'
 import { checkLinearizable } from './linearizability/linearizable.ts'
+import { checkWithObservedFlags } from './operation-fields.ts'
 import { assignObjects, reportedKeyOf } from './partition.ts'
 import { resolveInitialState } from './signature.ts'
 import type { Operation, Spec } from './spec.ts'
@@ -73,12 +74,17 @@ function createPoll(operations: readonly Operation[], { onProgress, signal }: Sh
 export function checkFromInitialStates<S extends Value>(
   starts: ReadonlyMap<string, Value> | undefined,
   operations: readonly Operation[],
-  spec: Spec<S>,
+  given: Spec<S>,
   options: LevelCheckOptions,
   poll: () => void = () => {},
 ): ConsistencyResult {
-  return checkWithUnknownArguments(operations, spec as unknown as Spec, (known, spent) =>
-    checkOperations(starts, assignObjects(known, spec as unknown as Spec), spec as unknown as Spec, withTimeLeft(options, spent), poll),
+  return checkWithObservedFlags(given as unknown as Spec, (spec, pollFlags) =>
+    checkWithUnknownArguments(operations, spec, (known, spent) =>
+      checkOperations(starts, assignObjects(known, spec), spec, withTimeLeft(options, spent), () => {
+        pollFlags()
+        poll()
+      }),
+    ),
   )
 }
 

@@ -2,8 +2,8 @@
 import { thrownText } from '../core/errors.ts'
 import { HistoryError } from '../core/history-error.ts'
 import { keyOf, type Value } from '../core/value.ts'
+import { readsKey } from './operation-fields.ts'
 import type { Operation, Spec } from './spec.ts'
-import { isCustomSpec } from './specs/index.ts'
 
 /**
  * Returns a string that identifies the object on which the operation acts.
@@ -40,29 +40,13 @@ export function reportedKeyOf(operation: Operation | null | undefined): Value | 
   return operation?.objectName === undefined ? operation?.key : undefined
 }
 
-/** The operations of the specifications that have been seen to read `operation.key`. */
-const keyReaders = new WeakSet<Spec['operations']>()
-
-/** Returns the operation to pass to the specification: one that records a read of its key, if `requirePartition` needs to know. */
-export function watchKey(operation: Operation, spec: Spec): Operation {
-  const { key } = operation
-  if (key === undefined || spec.partition !== undefined || keyReaders.has(spec.operations) || !isCustomSpec(spec)) return operation
-  // A proxy is much cheaper to create than a copy with a getter.
-  return new Proxy(operation, {
-    get(target, name): unknown {
-      if (name === 'key') keyReaders.add(spec.operations)
-      return target[name as keyof Operation]
-    },
-  })
-}
-
 /**
  * Refuses a specification that has read a key and has no `partition`, since its operations may affect other keys.
  * @param objects the number of objects that were checked separately
  * @throws HistoryError `specification`
  */
 export function requirePartition(spec: Spec, objects: number): void {
-  if (objects < 2 || spec.partition !== undefined || !keyReaders.has(spec.operations)) return
+  if (objects < 2 || spec.partition !== undefined || !readsKey(spec)) return
   throw new HistoryError(
     'specification',
     `${spec.name} reads the key of an operation, so it must say whether keys affect each other; add "partition: () => null" to check ` +

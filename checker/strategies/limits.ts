@@ -7,10 +7,10 @@ import { constrainedMemory } from 'node:process'
 import { LimitReached } from '../../core/budget.ts'
 import { UserError } from '../../core/errors.ts'
 import type { HaltReason, PolledLimits } from '../../core/halt.ts'
+import { MemoryGauge } from '../../core/memory-gauge.ts'
 import type { SearchLimits } from '../search/search.ts'
 import { settingsOf } from '../settings.ts'
 import type { CheckOptions } from './check-options.ts'
-import { MemoryGauge } from './memory-gauge.ts'
 
 /**
  * Creates the limits and starts their clock.

@@ -1,11 +1,11 @@
 /** A search may run out of memory at any allocation. It must still report its findings so far, with their traces. */
 
 import { afterEach, expect, it, vi } from 'vitest'
+import { MemoryGauge } from '../../core/memory-gauge.ts'
 import { cell, cells, defineModel, ids } from '../index.ts'
 import { withSettings } from '../settings.ts'
 import { forceFingerprintIndex, MemoryJournal } from '../testing/memory-journal.ts'
 import { createCheck } from '../testing/settings.ts'
-import { MemoryGauge } from './memory-gauge.ts'
 
 const check = createCheck({ reserveBytesMin: Number.NEGATIVE_INFINITY })
 

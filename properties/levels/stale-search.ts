@@ -61,7 +61,8 @@ export function findStaleOrder(intervals: readonly Interval[], k: number, budget
     if (next.size === 0) return { found: 'none', failing: interval }
     configurations = next
     ended++
-    if (budget.exhausted() !== null) return { found: 'limit', limit: 'time', ended }
+    const limit = budget.exhausted()
+    if (limit !== null) return { found: 'limit', limit, ended }
   }
   return { found: 'order' }
 

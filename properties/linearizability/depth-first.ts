@@ -17,7 +17,8 @@
  * first return that cannot be linearized.
  */
 import { extended } from '../../core/growing-array.ts'
-import { illegal } from './machine.ts'
+import { illegal, type SpecMachine } from './machine.ts'
+import { mixHash } from './plain-values.ts'
 
 /** An operation reduced to its `SpecMachine` class and the positions of its call and return. */
 export interface CallEntry {
@@ -25,38 +26,6 @@ export interface CallEntry {
   readonly call: number
   /** The position of the operation's return, or `Infinity` if it crashed. */
   readonly return: number
-}
-
-/** A specification's transitions between states that are identified by numbers. See `SpecMachine` for the first three methods. */
-export interface StateSpace {
-  observes(classId: number): boolean
-  step(state: number, classId: number): number
-  /** Returns the states that a result of `step` stands for. It must be called before the next `step`. */
-  statesOf(step: number): readonly number[]
-  /** Returns the hash of a state. Equal states have equal hashes. */
-  hashOf(state: number): number
-  /** Whether hashing is slow. If so, states are hashed only once several have been reached with the same operations. */
-  readonly isHashExpensive?: boolean
-  isSame(a: number, b: number): boolean
-  /** Called for a state that `step` produced if the search will not use it again. */
-  release?(state: number): void
-}
-
-/**
- * Which crashed operations the search tries. One is recent if it is among the last `recentCrashes` called before the frontier.
- * - `recent`: only recent ones, which keeps the cost of a step independent of the length of the history.
- * - `isolated`: any, but two in a row only if both are recent. This avoids a search of their permutations at every dead end.
- * - `all`: any. Only this policy is always complete.
- */
-export type CrashedPolicy = 'recent' | 'isolated' | 'all'
-export const recentCrashes = 3
-
-export interface DepthFirstOptions {
-  /** Tries the most recently called crashed operations first. Most take effect soon after their call, or never. */
-  readonly prefersRecent?: boolean
-  readonly crashed?: CrashedPolicy
-  /** Whether the search records the states that `statesAt` needs. */
-  readonly keepsStates?: boolean
 }
 
 /** The resulting state of a candidate that has not been applied yet. */
@@ -70,7 +39,7 @@ const maxLastStates = 64
 export type SearchResult = 'holds' | 'violated' | 'paused' | 'full'
 
 export class DepthFirstLinearizer {
-  readonly #machine: StateSpace
+  readonly #machine: SpecMachine
   readonly #entries: readonly CallEntry[]
   readonly #initial: readonly number[]
   #initialNext = 0
@@ -107,37 +76,18 @@ export class DepthFirstLinearizer {
   #commonPrefix = 0
   #greatestFrontier = Number.NEGATIVE_INFINITY
   readonly #lastStates: number[] = []
-  /** Triples for the steps that advanced the frontier: the frontiers before and after, and the resulting state. */
-  readonly #advances: number[] | null
-  /** The direction in which crashed classes are tried: 1 or -1. */
-  readonly #crashedOrder: number
-  readonly #policy: CrashedPolicy
-  /** The calls of all crashed operations, in order. */
-  readonly #crashedCalls: number[] = []
-  /** Whether the search has considered every candidate. Once the policy has excluded one, a refutation is inconclusive. */
-  isComplete = true
   steps = 0
 
-  constructor(
-    machine: StateSpace,
-    entries: readonly CallEntry[],
-    initial: readonly number[],
-    maxBytes: number,
-    { prefersRecent = false, crashed = 'all', keepsStates = false }: DepthFirstOptions = {},
-  ) {
-    this.#crashedOrder = prefersRecent ? -1 : 1
-    this.#policy = crashed
-    this.#advances = keepsStates ? [] : null
+  constructor(machine: SpecMachine, entries: readonly CallEntry[], initial: readonly number[], maxBytes: number) {
     this.#machine = machine
     this.#entries = entries
     this.#initial = initial
     const classes = new Map<number, number>()
-    entries.forEach(({ classId, call, return: end }, i) => {
+    entries.forEach(({ classId, return: end }, i) => {
       if (end !== Number.POSITIVE_INFINITY) {
         this.#index.push(i)
         return
       }
-      this.#crashedCalls.push(call)
       let k = classes.get(classId)
       if (k === undefined) {
         k = this.#crashedClass.length
@@ -159,33 +109,16 @@ export class DepthFirstLinearizer {
     this.#bits = new Int32Array((n >> 5) + 1)
     this.#highest = new Int32Array(n + 1)
     this.#used = new Int32Array(this.#crashedClass.length)
-    this.#cache = new ConfigurationCache(machine, this.#used.length, maxBytes)
+    this.#cache = new ConfigurationCache(this.#used.length, maxBytes)
   }
 
   get bytes(): number {
-    return this.#cache.bytes + 8 * (this.#advances?.length ?? 0)
-  }
-
-  /** The length of `longest`, plus the number of its operations whose alternatives have all been refuted. */
-  get progress(): number {
-    return 2 * this.#longest.length - this.#commonPrefix
+    return this.#cache.bytes
   }
 
   /** A sample of the states in which the first return that cannot be linearized was due. It is valid after a refutation. */
   get lastStates(): readonly number[] {
     return this.#lastStates
-  }
-
-  /**
-   * Returns the states in which all operations that return before `position` have just been linearized. It requires a refutation by a
-   * search with `keepsStates`.
-   */
-  statesAt(position: number): number[] {
-    const advances = this.#advances ?? []
-    const states: number[] = []
-    for (let at = 0; at < advances.length; at += 3)
-      if ((advances[at] as number) < position && position <= (advances[at + 1] as number)) states.push(advances[at + 2] as number)
-    return states
   }
 
   /** The first partial linearization that reached the greatest frontier, as entry indexes. */
@@ -225,7 +158,7 @@ export class DepthFirstLinearizer {
       const candidate = candidates.pop() as number
       const next = proposed === unapplied ? this.#apply(candidate) : proposed
       if (next === illegal) continue
-      if (candidate >= 0 || !this.#machine.isSame(next, before)) {
+      if (candidate >= 0 || next !== before) {
         this.#take(candidate)
         this.steps++
         if (this.#cache.add(next, this.#firstWord(), this.#lastWord(), this.#bits, this.#used)) {
@@ -236,14 +169,13 @@ export class DepthFirstLinearizer {
         }
         this.#undo(candidate)
       }
-      if (next !== before) this.#machine.release?.(next)
     }
     return false
   }
 
   /** Returns the first state that a candidate leads to, or `illegal`. Pushes its other states, and the next crashed class after its own. */
   #apply(candidate: number): number {
-    if (candidate < 0) this.#proposeCrashed(-1 - candidate + this.#crashedOrder)
+    if (candidate < 0) this.#proposeCrashed(-candidate)
     const classId = (candidate < 0 ? this.#crashedClass[-1 - candidate] : this.#class[candidate]) as number
     const next = this.#machine.step(this.#state, classId)
     if (next >= illegal) return next
@@ -255,28 +187,12 @@ export class DepthFirstLinearizer {
   /** Pushes the first crashed class, from `first` on, that has an unused operation called before the frontier. */
   #proposeCrashed(first: number): void {
     const frontier = this.#frontiers[this.#frontiers.length - 1] as number
-    const earliestCall = this.#earliestCrashedCall(frontier)
-    for (let k = first; k >= 0 && k < this.#crashedClass.length; k += this.#crashedOrder) {
+    for (let k = first; k < this.#crashedClass.length; k++) {
       const entry = this.#crashedEntries[k]?.[this.#used[k] as number]
-      if (entry === undefined) continue
-      const { call } = this.#entries[entry] as CallEntry
-      if (call > frontier) continue
-      if (call >= earliestCall) {
-        this.#candidates.push(-1 - k, unapplied)
-        return
-      }
-      this.isComplete = false
+      if (entry === undefined || (this.#entries[entry] as CallEntry).call > frontier) continue
+      this.#candidates.push(-1 - k, unapplied)
+      return
     }
-  }
-
-  /** Returns the earliest call that the policy allows for a crashed operation that extends the path. */
-  #earliestCrashedCall(frontier: number): number {
-    const calls = this.#crashedCalls
-    if (this.#policy === 'all' || calls.length <= recentCrashes) return Number.NEGATIVE_INFINITY
-    const last = this.#entries[this.#path[this.#path.length - 1] ?? -1]
-    if (this.#policy === 'isolated' && last?.return !== Number.POSITIVE_INFINITY) return Number.NEGATIVE_INFINITY
-    const earliest = calls[calls.findLastIndex((call) => call <= frontier) + 1 - recentCrashes] ?? Number.NEGATIVE_INFINITY
-    return this.#policy === 'recent' || (last as CallEntry).call >= earliest ? earliest : Number.POSITIVE_INFINITY
   }
 
   /** Pops the top frame, which has no candidates left, and undoes the operation that led to it. */
@@ -314,15 +230,13 @@ export class DepthFirstLinearizer {
         return
       }
     }
-    this.#proposeCrashed(this.#crashedOrder > 0 ? 0 : this.#crashedClass.length - 1)
+    this.#proposeCrashed(0)
     for (let i = updates.length - 1; i >= 0; i--) candidates.push(updates[i] as number, unapplied)
   }
 
   /** Pushes the frontier of a new configuration, and keeps the evidence that a refutation needs. */
   #recordFrontier(frontier: number): void {
-    const previous = this.#frontiers[this.#frontiers.length - 1] ?? Number.NEGATIVE_INFINITY
     this.#frontiers.push(frontier)
-    if (frontier > previous) this.#advances?.push(previous, frontier, this.#state)
     if (frontier > this.#greatestFrontier) {
       this.#greatestFrontier = frontier
       this.#lastStates.length = 0
@@ -379,21 +293,11 @@ export class DepthFirstLinearizer {
   }
 }
 
-/** The number of records for one set of operations whose hash may omit the state. */
-const maxUnhashedStates = 2
-const covered = -1
-
-export function mixHash(hash: number, word: number): number {
-  const product = Math.imul(hash ^ word, 0xc2b2ae35)
-  return product ^ (product >>> 15)
-}
-
 /**
  * The visited set: a chained hash table of variable-length records in one array. A record holds the next record's offset, the hash, the
  * state, the first word's index, the number of words, the words, and the counts of used crashed operations.
  */
 class ConfigurationCache {
-  readonly #states: StateSpace
   readonly #crashed: number
   readonly #maxBytes: number
   #arena: Int32Array = new Int32Array(1024)
@@ -401,8 +305,7 @@ class ConfigurationCache {
   #count = 0
   #heads: Int32Array = new Int32Array(256).fill(-1)
 
-  constructor(states: StateSpace, crashed: number, maxBytes: number) {
-    this.#states = states
+  constructor(crashed: number, maxBytes: number) {
     this.#crashed = crashed
     this.#maxBytes = maxBytes
   }
@@ -420,28 +323,14 @@ class ConfigurationCache {
     const words = Math.max(0, top - base + 1)
     let hash = Math.imul(base + 1, 0x85ebca6b)
     for (let w = base; w <= top; w++) hash = mixHash(hash, bits[w] as number)
-    const states = this.#states
-    let others = states.isHashExpensive ? this.#search(hash, state, base, top, bits, used) : maxUnhashedStates
-    if (others >= maxUnhashedStates) {
-      hash = mixHash(hash, states.hashOf(state) + 1)
-      others = this.#search(hash, state, base, top, bits, used)
+    hash = mixHash(hash, state + 1)
+    const arena = this.#arena
+    for (let at = this.#heads[hash & (this.#heads.length - 1)] as number; at !== -1; at = arena[at] as number) {
+      if (arena[at + 1] !== hash || arena[at + 2] !== state || arena[at + 3] !== base || arena[at + 4] !== words) continue
+      if (this.#covers(at + 5, base, top, bits, used)) return false
     }
-    if (others === covered) return false
     this.#append(hash, state, base, top, words, bits, used)
     return true
-  }
-
-  /** Returns `covered` if a record with this hash covers the configuration, and otherwise the number of such records. */
-  #search(hash: number, state: number, base: number, top: number, bits: Int32Array, used: Int32Array): number {
-    const arena = this.#arena
-    const words = Math.max(0, top - base + 1)
-    let count = 0
-    for (let at = this.#heads[hash & (this.#heads.length - 1)] as number; at !== -1; at = arena[at] as number) {
-      if (arena[at + 1] !== hash || arena[at + 3] !== base || arena[at + 4] !== words) continue
-      if (this.#covers(at + 5, base, top, bits, used) && this.#states.isSame(arena[at + 2] as number, state)) return covered
-      count++
-    }
-    return count
   }
 
   #covers(from: number, base: number, top: number, bits: Int32Array, used: Int32Array): boolean {

@@ -13,7 +13,8 @@ import { DepthFirstLinearizer } from './depth-first.ts'
 import { JustInTimeLinearizer } from './just-in-time.ts'
 import { SpecMachine } from './machine.ts'
 import { LinearizationTree } from './paths.ts'
-import { depthFirstName, LinearizationSearch, searchOneTurn, statesAt } from './search.ts'
+import { depthFirstName } from './result.ts'
+import { LinearizationSearch, searchOneTurn, statesAt } from './search.ts'
 import { statesAfter, witnessError } from './witness.ts'
 
 /** Returns a linearization as indexes of `operations`, or null if there is none. */

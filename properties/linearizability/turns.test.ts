@@ -5,6 +5,7 @@ import type { Operation, Spec } from '../spec.ts'
 import { counter, register } from '../specs/index.ts'
 import { parseHistoryLine } from '../testing/recorded.ts'
 import { DepthFirstLinearizer } from './depth-first.ts'
+import { FirstSearch } from './first-search.ts'
 import { GuidedSearch } from './guided.ts'
 import { JustInTimeLinearizer } from './just-in-time.ts'
 import { SpecMachine } from './machine.ts'
@@ -44,7 +45,7 @@ describe('the choice of a search', () => {
     ['stale read detection', 'a long register history', register, ['write 1', ...padding, 'read = 1'], 'violated'],
     ['value-guided search', 'a long register history', register, [...padding, 'read = 0'], 'holds'],
     ['just-in-time linearization', 'a small custom history', cell, padding, 'holds'],
-    ['depth-first search', 'a long custom history', cell, [...padding, 'add 1'], 'holds'],
+    ['just-in-time linearization', 'a long custom history', cell, [...padding, 'add 1'], 'holds'],
     ['just-in-time linearization', 'a long custom history with access', annotatedCell, [...padding, 'add 1'], 'holds'],
     ['just-in-time linearization', 'a long history of a bundled type', plainRegister, [...padding, 'read = 0'], 'holds'],
   ])('is %s for %s', (algorithm, _, spec, rounds, verdict) => {
@@ -60,20 +61,6 @@ describe('the choice of a search', () => {
     const operations = parseRounds('write 1', 'write 2', 'read = 1')
     const expected = { verdict: 'violated', algorithm: 'state approximation', failing: operations[2], longest: [], states: [] }
     expect(createSearch(plainRegister, operations).run()).toEqual(expected)
-  })
-
-  it('tries all crashed operations in the second turn if the restricted policies are inconclusive', () => {
-    stall(JustInTimeLinearizer)
-    // The search with interning is the third to run.
-    const { run } = DepthFirstLinearizer.prototype
-    const spy = vi
-      .spyOn(DepthFirstLinearizer.prototype, 'run')
-      .mockImplementationOnce(run)
-      .mockImplementationOnce(run)
-      .mockReturnValueOnce('full')
-    const search = createSearch(cell, parseRounds(...[1, 2, 4, 8].map((amount) => `crashed add ${amount}`), 'read = 3'))
-    expect([search.run(), search.run()?.verdict]).toEqual([null, 'holds'])
-    expect(spy.mock.results.map(({ value }) => value)).toEqual(['violated', 'violated', 'full', 'holds'])
   })
 
   it('prefers recent crashed operations without interning', () => {
@@ -120,14 +107,16 @@ describe('turns', () => {
   })
 
   it.each([
-    [3, [1, 1]],
-    [4, [0.5, 0.5, 1]],
+    [3, [1, 2]],
+    [4, [0.5, 0.5, 1, 1]],
   ])('are shared among the policies for %i crashed operations', (crashes, shares) => {
     stall(JustInTimeLinearizer)
-    const depthFirst = stall(DepthFirstLinearizer)
+    stall(DepthFirstLinearizer)
+    const direct = vi.spyOn(FirstSearch.prototype, 'run').mockReturnValue(null)
     const search = createSearch(cell, parseRounds(...repeat(crashes, 'crashed write #'), 'read = 1'))
     expect([search.run(), search.run()]).toEqual([null, null])
-    expect(depthFirst()).toEqual(shares.map((share) => 3 * share * firstTurn))
+    expect(direct.mock.calls.flat()).toEqual(shares.map((share) => share * firstTurn))
+    expect(new Set(direct.mock.contexts).size).toBe(shares.length / 2)
   })
 
   it('charge a step for every 32 bytes of new states', () => {
@@ -142,16 +131,6 @@ describe('turns', () => {
     vi.spyOn(search.machine, 'stateCount', 'get').mockReturnValue(firstTurn)
     search.run()
     expect([justInTime.mock.calls.length, depthFirst.mock.calls.length]).toEqual([4, 4])
-  })
-
-  it('charge for calls on large states without interning, unless the search makes progress', () => {
-    stall(JustInTimeLinearizer)
-    const filler = 'x'.repeat(100_000)
-    const spec: Spec = { ...cell, operations: { touch: () => ({}), refuse: () => 'never' }, observers: new Set() }
-    const isDecidedDirectly = (...rounds: (string | string[])[]): boolean =>
-      'statesAt' in (searchOneTurn(spec, parseRounds(...rounds, 'refuse'), filler, new Budget()) as Refutation)
-    vi.spyOn(JustInTimeLinearizer.prototype, 'bytes', 'get').mockReturnValue(Number.POSITIVE_INFINITY)
-    expect([isDecidedDirectly(...repeat(1024, 'touch')), isDecidedDirectly(repeat(8, 'touch #'))]).toEqual([true, false])
   })
 })
 
@@ -206,28 +185,29 @@ describe('the memory limit', () => {
 
   it.each([1, 2000])('is first checked after 4,096 steps, with a state of length %i', (length) => {
     const justInTime = stall(JustInTimeLinearizer)
-    expect([searchOneTurn(plainRegister, parseRounds('write 0'), 'x'.repeat(length), limitTo(1)), justInTime()]).toEqual([null, [4096]])
+    expect([searchOneTurn(plainRegister, parseRounds('write 0'), 'x'.repeat(length), limitTo(200 + 3 * length)), justInTime()]).toEqual([null, [4096]])
   })
 
   // An empty visited set takes 5,120 bytes, and the state 0 takes 153.
-  it.each([
-    ['with', plainRegister],
-    ['without', cell],
-  ])('gives half to the visited set of the depth-first search %s interning', (_, spec) => {
+  it('gives half to the visited set of the depth-first search', () => {
     stall(JustInTimeLinearizer)
-    const verdicts = [10_240, 10_239].map((bytes) => createSearch(spec, parseRounds('write 0'), limitTo(bytes)).run()?.verdict)
+    const verdicts = [10_240, 10_239].map((bytes) => createSearch(plainRegister, parseRounds('write 0'), limitTo(bytes)).run()?.verdict)
     expect(verdicts).toEqual(['holds', undefined])
   })
 
   it.each([
-    [153 + 4 * (153 + 5120), [firstTurn, firstTurn], undefined],
-    [152 + 4 * (153 + 5120), [256, firstTurn], undefined],
-    [152, [256, 4096], 'memory'],
-  ])('of %i bytes stops the depth-first searches whose share it cannot hold', (bytes, steps, limit) => {
+    [153, [firstTurn], undefined],
+    [152, [4096], 'memory'],
+  ])('of %i bytes stops the depth-first search only if it cannot hold the states', (bytes, steps, limit) => {
     stall(JustInTimeLinearizer)
     const depthFirst = stall(DepthFirstLinearizer)
-    const search = createSearch(cell, parseRounds('write 0'), limitTo(bytes))
+    const search = createSearch(plainRegister, parseRounds('write 0'), limitTo(bytes))
     expect([search.run(), depthFirst(), search.exhausted()?.limit]).toEqual([null, steps, limit])
+  })
+
+  it('stops just-in-time linearization even if no return pauses', () => {
+    const search = createSearch(plainRegister, parseRounds(...repeat(1000, 'write #')), limitTo(2000))
+    expect([search.run(), search.exhausted()?.limit]).toEqual([null, 'memory'])
   })
 })
 
@@ -249,10 +229,11 @@ describe('a refutation', () => {
 
   it.each([
     [1024, repeat(1024, '#').map(Number)],
-    [1025, null],
+    [1025, undefined],
   ])('without interning lists up to 1,024 earlier states, given %i', (count, expected) => {
     const refutation = createSearch(cell, parseRounds(...padding, `pick [${repeat(count, '#')}]`, 'read = -1')).run() as Refutation
-    expect([refutation.statesAt?.(400), refutation.statesAt?.(402)]).toEqual([[0], expected])
+    const states = refutation.statesAt?.([400, 402], new Budget())
+    expect([states?.get(400), states?.get(402)]).toEqual([[0], expected])
   })
 })
 

@@ -9,8 +9,8 @@
  */
 import { Budget } from '../../core/budget.ts'
 import { sortBy } from '../../core/collections.ts'
+import { FirstSearch } from '../../properties/linearizability/first-search.ts'
 import { checkLinearizable } from '../../properties/linearizability/linearizable.ts'
-import { findPlainLinearization } from '../../properties/linearizability/plain-search.ts'
 import { defineSpec, type Operation, type Outcome, type Spec } from '../../properties/spec.ts'
 import { isLanguageError } from '../oracle/refusal.ts'
 import { type Execution, nameResult, type SequentialStep } from './executor.ts'
@@ -57,6 +57,8 @@ export interface Element {
 
 /** The number of sequential runs after which a history is undecided. Without states to merge, the orders grow factorially. */
 const maxRunsPerHistory = 200
+/** The steps for the search among the orders that have already run. */
+const knownOrderSteps = 256
 
 /**
  * Finds a sequential order that respects real time and has the results of a run.
@@ -71,7 +73,7 @@ export async function findOrder(
   const object = new ObjectSpec(execution, calls, source, events)
   const budget = new Budget()
   // Most runs are explained by an order that has already run.
-  findPlainLinearization(object.operations, object.createSpec(false), '', budget)
+  new FirstSearch(object.operations, object.createSpec(false), '', budget).run(knownOrderSteps)
   for (let runs = 0; object.witness === undefined; runs++) {
     const { decision } = checkLinearizable(object.operations, object.createSpec(true), '', budget, { evidence: 'any' })
     if (decision.verdict === 'violated') return { kind: 'unexplained', mismatches: object.listClosest(decision.failing as Operation) }

@@ -1,4 +1,4 @@
-/** Tests the depth-first search without interning, which checks custom specifications. */
+/** Tests the first search on a custom specification whose states never recur. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Budget } from '../../core/budget.ts'
@@ -10,12 +10,10 @@ import { type Apply, defineSpec, type Operation, type Spec } from '../spec.ts'
 import { isLinearizable } from '../testing/brute-force.ts'
 import { type Clients, histories, prefixAtReturn } from '../testing/histories.ts'
 import { verifyOperations } from '../verify.ts'
-import { type CrashedPolicy, DepthFirstLinearizer } from './depth-first.ts'
-import { DirectMachine } from './direct-machine.ts'
-import { SpecMachine } from './machine.ts'
+import { FirstSearch } from './first-search.ts'
 import { findFirstFailure } from './minimize.ts'
 import type { Refutation } from './result.ts'
-import { depthFirstName, searchOneTurn } from './search.ts'
+import { searchOneTurn } from './search.ts'
 import { witnessError } from './witness.ts'
 
 type Log = { readonly items: readonly number[]; readonly padding: string }
@@ -39,13 +37,6 @@ function defineLog(padding: string, overrides: Record<string, Apply<Log>> = {}):
 /** Makes every state large enough to be evicted. */
 const largePadding = 'x'.repeat(4000)
 
-function createSearch(spec: Spec, operations: readonly Operation[], crashed: CrashedPolicy): DepthFirstLinearizer {
-  const machine = new SpecMachine(spec)
-  const direct = new DirectMachine(machine)
-  const entries = operations.map((operation) => ({ ...operation, classId: machine.classId(operation) }))
-  return new DepthFirstLinearizer(direct, entries, [direct.add(spec.initial)], 2 ** 26, { prefersRecent: true, crashed })
-}
-
 /** Builds a sequential history. An operation without an output crashes. */
 function sequence(steps: readonly (readonly [f: string, input: Value, output?: Value])[]): Operation[] {
   return steps.map(([f, input, output], id) => ({
@@ -65,35 +56,30 @@ describe.each([
   const spec = defineLog(padding)
   const clients: Clients = { spec, calls: [(n) => ['append', n % 3], (n) => ['append', n], ['drop', null], ['last', null]] }
 
-  it('every policy agrees with brute force, unless it reports that it is incomplete', () => {
+  it('every policy agrees with brute force, unless it is inconclusive', () => {
     const seen = new Set<string>()
     for (const operations of fc.sample(histories(clients, { processes: 3, ticks: 22, changes: 2, crashes: 4 }), effort(300))) {
       const holds = isLinearizable(operations, spec, spec.initial)
       for (const policy of ['recent', 'isolated', 'all'] as const) {
-        const search = createSearch(spec, operations, policy)
-        const result = search.run(Number.MAX_SAFE_INTEGER)
-        seen.add(search.isComplete || result === 'holds' ? result : 'inconclusive')
-        if (policy === 'all' || search.isComplete) expect(result).toBe(holds ? 'holds' : 'violated')
-        const order = search.witness().map((i) => operations[i] as Operation)
-        if (result === 'holds') expect(witnessError(order, operations, spec, spec.initial)).toBeNull()
+        const result = new FirstSearch(operations, spec, spec.initial, new Budget(), [policy]).run(Number.MAX_SAFE_INTEGER)
+        seen.add(result?.verdict ?? 'inconclusive')
+        if (policy === 'all' || result !== null) expect(result?.verdict).toBe(holds ? 'holds' : 'violated')
+        if (result?.verdict === 'holds') expect(witnessError(result.order, operations, spec, spec.initial)).toBeNull()
       }
     }
     expect(seen).toEqual(new Set(['holds', 'violated', 'inconclusive']))
   })
 
   it('long histories get the verdict and failing operation of the interning searches', () => {
-    // `access` turns the search without interning off.
+    // `access` turns the first search off.
     const reference: Spec = { ...spec, access: () => ({}) }
     const long: Clients = { spec, calls: [(n) => ['append', n], ['last', null]] }
-    const verdicts = new Set<string>()
     const shape = { processes: 3, ticks: 1300, changes: 1, crashes: 300 }
     const unchanged = fc.sample(histories(long, { ...shape, changes: 0 }), { seed: 1, numRuns: 1 })
     for (const operations of fc.sample(histories(long, shape), withExamples(effort(8), unchanged))) {
       const [found, expected] = [spec, reference].map((one) => verifyOperations(operations, one, { evidence: 'any' }).decision)
       expect(found).toMatchObject({ verdict: expected?.verdict, ...(expected?.verdict === 'violated' && { failing: expected.failing }) })
-      verdicts.add(`${found?.verdict} by ${found?.algorithm}`)
     }
-    expect(verdicts).toContain(`holds by ${depthFirstName}`)
   })
 })
 
@@ -104,7 +90,7 @@ describe('a long history of a custom specification', () => {
     useSteppingClock(10)
     const operations = sequence([...appends(300), ['last', null, [299, 297, 298]], ['last', null, [300, 298, 299]]])
     const { decision } = verifyOperations(operations, spec)
-    expect(decision).toMatchObject({ verdict: 'violated', algorithm: depthFirstName, failing: { id: 300 }, prefix: 602 })
+    expect(decision).toMatchObject({ verdict: 'violated', failing: { id: 300 }, prefix: 602 })
     expect(decision).toMatchObject({ longest: { length: 300 }, states: [expect.stringContaining('298 299]')] })
     expect(searchOneTurn(spec, prefixAtReturn(operations, operations[299] as Operation), spec.initial, new Budget())?.verdict).toBe('holds')
   })
@@ -132,9 +118,18 @@ describe('a long history of a custom specification', () => {
       ...appends(300).slice(1),
       ['first', null, [7]],
     ])
-    const search = createSearch(large, operations, 'all')
-    expect(search.run(Number.MAX_SAFE_INTEGER)).toBe('holds')
-    expect(search.steps).toBeGreaterThan(3 * operations.length)
+    // The memory limit is too small for all states, on the stack or among the dead ends.
+    const search = new FirstSearch(operations, large, large.initial, new Budget({ megabytes: 1 }))
+    const result = search.run(Number.MAX_SAFE_INTEGER)
+    expect(result?.verdict === 'holds' && witnessError(result.order, operations, large, large.initial)).toBeNull()
+  })
+
+  it('is rejected if an evicted state cannot be recomputed', () => {
+    const seen = new Set<number>()
+    const append: Apply<Log> = (log, item: number) =>
+      seen.size === seen.add(item).size ? [] : { state: { ...log, items: [...log.items, item] }, returns: [item] }
+    const operations = sequence([...appends(600), ['last', null, []]])
+    expect(() => verifyOperations(operations, defineLog(largePadding, { append }))).toThrow('records is impure: append had other outcomes')
   })
 
   it('is rejected if one call of a frequent operation modifies a long list', () => {

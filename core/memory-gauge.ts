@@ -2,8 +2,8 @@
 import { memoryUsage } from 'node:process'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { cacheUsage } from '../../core/cache-usage.ts'
-import { findHeapCapacity } from '../../core/heap-limit.ts'
+import { cacheUsage } from './cache-usage.ts'
+import { findHeapCapacity } from './heap-limit.ts'
 
 export class MemoryGauge {
   /** The largest resident size measured so far, in bytes. */
