@@ -340,7 +340,7 @@ function misplacedImports(file: string, source: string): string[] {
       .slice(0, specifier.startsWith('@') ? 2 : 1)
       .join('/')
     if (name === 'counterpoint') return 'that is what was built last, not what the sources say'
-    if (name === 'lodash' && file !== 'core/collections.ts' && !isForTests(file)) return 'core/collections.ts has what is used of it'
+    if (name === 'lodash' && file !== 'core/lodash.ts' && !isForTests(file)) return 'core/lodash.ts has what is used of it'
     if (isForTests(file)) return null
     if (specifier.startsWith('node:'))
       return pure.includes(layer) && machinery.test(specifier) ? `${layer}/ knows no file and no terminal` : null

@@ -2,8 +2,9 @@
  * Sequential processes. `processes` declares a family of cells that hold a label and local variables, and `on.steps` compiles each labelled
  * step to an ordinary action that is enabled at its label. The engine knows nothing of processes.
  */
-import { cloneDeep, isEqual } from '../../core/collections.ts'
+
 import { badModel } from '../../core/errors.ts'
+import { cloneDeep, isEqual } from '../../core/lodash.ts'
 import { nearest, suggest } from '../../core/names.ts'
 import { validateOptions } from '../../core/options.ts'
 import { mayReadArgument } from '../../core/parameters.ts'

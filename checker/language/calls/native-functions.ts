@@ -5,7 +5,7 @@
  */
 import { types } from 'node:util'
 import { Serializer } from 'node:v8'
-import { lodashModule } from '../../../core/collections.ts'
+import { lodashModule } from '../../../core/lodash.ts'
 import { isSetHandle } from '../collections.ts'
 import { calls, requireNative } from './call.ts'
 import { type BuiltIn, type WrappedFunction, Wrappers } from './wrappers.ts'
