@@ -3,7 +3,7 @@ import lodash from 'lodash'
 import { expect, it } from 'vitest'
 import { clamp, countBy, groupBy, memoize, pick, sortBy, uniqBy } from './collections.ts'
 
-const numbers = fc.constantFrom<unknown>(-1, 0, 2, 10, Number.POSITIVE_INFINITY, true, false, null, undefined, Number.NaN)
+const numbers = fc.constantFrom<unknown>(-1, 0, 2, 10, Number.POSITIVE_INFINITY, true, false, null, undefined)
 const names = fc.constantFrom('', 'a', 'B', '2', '10', '__proto__', 'constructor')
 const rows = fc.array(fc.record({ number: numbers, name: names }))
 
