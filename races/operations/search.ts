@@ -211,6 +211,8 @@ class OperationsSearch {
   /** Searches scenarios until they have taken `maxWork` from the budget. Like the bare pairs, they take no turn. */
   async #searchShapes(scenarios: readonly ObjectScenario[], depth: SearchDepth, maxWork: number): Promise<void> {
     const end = this.#spentWork + maxWork
+    // One costly scenario of an earlier shape must not use up the share of this one.
+    this.#maxWork = Math.max(this.#maxWork, end)
     for (const [seed, scenario] of scenarios.entries())
       if (this.#spentWork < end) await this.#searchScenario(scenario, depth, { seed, repetition: 1 })
   }
