@@ -69,6 +69,8 @@ export interface NodeHost {
   listUnusedOptions?(): string[]
   /** Returns a promise if the event has started real work, for which the next event must wait. */
   finishEvent?(): Promise<unknown> | undefined
+  /** Prepares a run, before any of its nodes starts. */
+  beginRun?(simulator: ClusterSimulator): Promise<void>
   endRun?(): Promise<void>
   close?(): Promise<void>
 }

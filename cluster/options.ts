@@ -285,7 +285,7 @@ export function selectNodes({ programs, nodes = 3 }: AnyClusterOptions, call: st
   const all = [...new Array(roles.length || nodes).keys()]
   if (selection === undefined) {
     const clients = roles.flatMap(({ isClient }, id) => (isClient ? [id] : []))
-    return clients.length > 0 ? clients : all
+    return clients.length > 0 ? clients : all.filter((id) => !roles[id]?.isServer)
   }
   const list: unknown = typeof selection === 'string' ? [selection] : selection
   const listNames = (id: number): unknown[] => (roles[id] === undefined ? [id] : [id, roles[id].program, roles[id].host])

@@ -262,7 +262,7 @@ const kinds = {
     of: 'Clusters',
     subject: 'ADDRESS',
     when: 'a node tries to reach an address that leads to no node in any run, such as that of a database',
-    remedy: 'Add a node that stands in for it, or test code that uses a real server with the faults of checkRaces.',
+    remedy: "Add a program with server: 'postgres' or 'redis' for such a database, or else a node that stands in for it.",
   },
   'unsynced-commits': {
     of: 'Clusters',

@@ -1,7 +1,7 @@
 /**
  * The reaper's process. Each input line registers (`+`) or releases (`-`) a resource: `+ pid 7`, `- folder /tmp/x`, `+ segment
- * /tmp/x/postmaster.pid`. A `pid` stands for its process group, and a `process` only for itself. At the end of the input, it destroys
- * what is still registered.
+ * /tmp/x/postmaster.pid`. A `pid` stands for its process group, and a `process` only for itself. A `script` is followed by its source
+ * and input as JSON. At the end of the input, the reaper destroys what is still registered.
  */
 import { execFileSync } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'
@@ -22,6 +22,7 @@ process.stdin.on('end', () => {
   destroyAll('process', (pid) => process.kill(Number(pid), 'SIGKILL'))
   destroyAll('segment', removeSegment)
   destroyAll('folder', removeFolder)
+  destroyAll('script', runScript)
   // Remove again in case a dying process wrote more files.
   if (listRegistered('pid').length > 0) setTimeout(() => destroyAll('folder', removeFolder), 500)
 })
@@ -47,4 +48,9 @@ function removeSegment(pidFile: string): void {
 
 function removeFolder(folder: string): void {
   rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
+}
+
+function runScript(entry: string): void {
+  const [source, input] = JSON.parse(entry) as [string, unknown]
+  execFileSync(process.execPath, ['-e', source], { input: JSON.stringify(input), timeout: 60_000 })
 }

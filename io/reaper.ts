@@ -21,6 +21,16 @@ export class ProcessReaper {
     this.#child.stdin?.write(`+ ${kind} ${name}\n`)
   }
 
+  /**
+   * Registers a CommonJS script that removes something from a server, and returns a function that releases it.
+   * @param input reaches the script as JSON on stdin, since it may hold a password
+   */
+  registerScript(source: string, input: unknown): () => void {
+    const entry = `script ${JSON.stringify([source, input])}\n`
+    this.#child.stdin?.write(`+ ${entry}`)
+    return () => void this.#child.stdin?.write(`- ${entry}`)
+  }
+
   release(kind: 'pid' | 'process' | 'folder', name: string | number): void {
     this.#child.stdin?.write(`- ${kind} ${name}\n`)
   }

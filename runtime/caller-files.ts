@@ -36,17 +36,24 @@ export function isForeignFile(file: string): boolean {
 
 /**
  * Returns the source line, as `file:line`, of the innermost frame of the user's project. Without one, it prefers the caller of the innermost
- * package, which is usually a transport. It applies the source maps of the current stack formatter.
+ * package, which is usually a transport.
  */
 export function locateCaller(): string | undefined {
-  const fileOf = (site: NodeJS.CallSite): string => site.getScriptNameOrSourceURL() ?? ''
   const sites = listCallSites(locateCaller, maxCallerFrames).filter((site) => !site.isAsync() && isForeignFile(fileOf(site)))
   const packages = sites.map((site) => findPackageName(fileOf(site)))
   const site = sites[packages.indexOf(undefined)] ?? sites.find((_, i) => packages[i] !== packages[0]) ?? sites[0]
-  if (site === undefined) return undefined
+  return site && formatCallSite(site)
+}
+
+/** Returns the source line of a frame, as `file:line`. It applies the source maps of the current stack formatter. */
+export function formatCallSite(site: NodeJS.CallSite): string {
   const formatted = String(Error.prepareStackTrace?.({ name: 'Error', message: '' }, [site]))
   const [, file = fileOf(site), line = site.getLineNumber()] = /(?: \(|at )((?:file:|\/|\w:).*):(\d+):\d+\)?$/.exec(formatted) ?? []
   return `${toPath(file)}:${line}`
+}
+
+function fileOf(site: NodeJS.CallSite): string {
+  return site.getScriptNameOrSourceURL() ?? ''
 }
 
 function toPath(file: string): string {

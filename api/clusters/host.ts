@@ -30,11 +30,16 @@ export async function createHost(options: GivenOptions, callerFiles: readonly st
   return addMonitor(await createNodeHost(options, callerFiles), options)
 }
 
-/** Gives a host the monitor of the option `raft`, if there is one, in place of any other. */
+/** Gives a host the monitor of the option `raft`, if there is one, in place of any other. It closes the host if it throws. */
 export async function addMonitor(host: NodeHost, { raft, skipProperties }: AnyClusterOptions): Promise<NodeHost> {
   if (raft === undefined) return host
   const { createRaftMonitor } = await import('../../traces/steering/raft-monitor.ts')
-  return Object.assign(host, { monitor: createRaftMonitor(raft, skipProperties) })
+  try {
+    return Object.assign(host, { monitor: createRaftMonitor(raft, skipProperties) })
+  } catch (error) {
+    await host.close?.()
+    throw error
+  }
 }
 
 async function createNodeHost(options: GivenOptions, callerFiles: readonly string[]): Promise<NodeHost> {
@@ -52,5 +57,7 @@ async function createNodeHost(options: GivenOptions, callerFiles: readonly strin
   }
   const { ProgramHost } = await import('../../cluster/programs/program-host.ts')
   const folders = callerFiles.map((file) => dirname(file.startsWith('file:') ? fileURLToPath(file) : file))
-  return new ProgramHost(programs ?? {}, [...folders, process.cwd()], loseUnsyncedWrites, options.faults)
+  const host = new ProgramHost(programs ?? {}, [...folders, process.cwd()], loseUnsyncedWrites, options.faults)
+  await host.open()
+  return host
 }

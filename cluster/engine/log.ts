@@ -1,9 +1,11 @@
 /** The record of a run, from which reports are drawn. Only the runs that are reported or audited have one. */
+
 import { match } from 'ts-pattern'
 import type { Json } from '../../core/json.ts'
 import { formatCount } from '../../core/text/quantities.ts'
 import { enterDirectly, type StepEntry } from '../../runtime/breakpoint.ts'
 import { locateCaller } from '../../runtime/caller-files.ts'
+import type { ReplyText, RequestText } from '../../servers/relay/relay.ts'
 import { sideOf } from './network.ts'
 import type { PlannedFault } from './plan.ts'
 import { snapshotValue } from './values.ts'
@@ -16,6 +18,14 @@ interface Located {
   readonly [sourceLine]?: string | undefined
 }
 
+/** A request to a database, and its reply once the server has sent one. */
+export interface LoggedExchange {
+  readonly request: RequestText
+  reply?: ReplyText
+  /** The line of code that awaits the reply, or else the one that wrote the request. */
+  [sourceLine]?: string | undefined
+}
+
 /** A TCP segment. Its connection may change it until the run ends. */
 export interface LoggedSegment {
   /** The kind of a segment that carries no data. */
@@ -24,6 +34,10 @@ export interface LoggedSegment {
   label: string
   /** The HTTP and WebSocket messages that end in the segment, or the writes of any other protocol. */
   readonly messages: (Located & ({ readonly text: string; readonly isFinalResponse: boolean } | { readonly data: Json }))[]
+  /** Whether the segment is one whole request to a database, or a reply of one. */
+  readonly isWhole?: boolean
+  /** The exchange whose request or reply the segment is, if the run has a log and the request executes something. */
+  readonly exchange?: LoggedExchange | undefined
   /** Whether the segment reached its node, but no open socket. */
   isDiscarded: boolean
   /** Whether the segment has the last data that its socket has received. */
@@ -49,9 +63,9 @@ export interface LoggedMessage extends Located {
   readonly segment?: LoggedSegment | undefined
 }
 
-/** An HTTP request, which may ask for an upgrade to WebSocket. */
+/** An HTTP request, which may ask for an upgrade to WebSocket, or a request to a database. */
 export interface LoggedRequest {
-  /** The method and path. */
+  /** The method and path, or the statement. */
   readonly text: string
   readonly from: number
   readonly to: number
@@ -105,15 +119,15 @@ export class RunLog {
   readonly longestHoldsMs: { message: number; timer: number } = { message: 0, timer: 0 }
   /** The `serial` of a step before which the run stops in the debugger, and the function that stops it. */
   breakpoint: { readonly serial: number; readonly pause: StepEntry } | undefined
+  readonly omitsSources: boolean
   readonly #run: LoggedRun
-  readonly #omitsSources: boolean
-  /** The HTTP requests. Those that are no longer awaited may be missing. */
+  /** The requests. Those that are no longer awaited may be missing. */
   #requests: LoggedRequest[] = []
   #stepCount = 0
 
   constructor(run: LoggedRun, omitsSources: boolean) {
     this.#run = run
-    this.#omitsSources = omitsSources
+    this.omitsSources = omitsSources
   }
 
   /** The number of steps that have begun. */
@@ -183,7 +197,7 @@ export class RunLog {
 
   /** Returns the line of code that is sending a message, unless the log omits it. */
   locateSender(): string | undefined {
-    return this.#omitsSources ? undefined : locateCaller()
+    return this.omitsSources ? undefined : locateCaller()
   }
 }
 

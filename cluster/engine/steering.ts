@@ -15,7 +15,7 @@ import type { OrderedChannel } from './network.ts'
 import type { MessageStep, PlannedFault, SteeredStep } from './plan.ts'
 import type { ClusterSimulator, ClusterWorkload, EventHolder, Incarnation, PendingTimer, Transmission } from './simulator.ts'
 
-/** A message in flight. Over TCP, it is everything that one event has written to a connection. */
+/** A message in flight. Over TCP, it is everything that one event has written to a connection, or one request to a database. */
 export interface HeldMessage extends Pick<MessageStep, 'from' | 'to' | 'sentIn' | 'index'> {
   /** The value or datagram that was sent, or `null` over TCP. */
   readonly content: unknown
@@ -213,7 +213,7 @@ export class Steering implements EventHolder {
     if (segment?.control !== undefined) {
       if (previous === undefined) arrive('deliver')
       else previous.arrivals.push(arrive)
-    } else if (segment !== undefined && previous?.event === event) {
+    } else if (segment !== undefined && !segment.isWhole && previous?.event === event) {
       previous.segments.push(segment)
       previous.arrivals.push(arrive)
     } else {

@@ -1,15 +1,18 @@
 /** The option `programs` of `checkCluster`. */
+
 import { badOption } from '../../core/errors.ts'
-import { countRule, type OptionRules, validateOptions } from '../../core/options.ts'
+import { countRule, functionRule, type OptionRule, type OptionRules, stringRule, validateOptions } from '../../core/options.ts'
+import { redactUrl } from '../../core/redact.ts'
+import type { Untyped } from '../disk.ts'
 import { type ClusterFaultKind, selectableFaults } from '../engine/plan.ts'
 import type { NodeRole } from '../engine/simulator.ts'
 
 /** Environment variables. `undefined` removes an inherited one. */
 export type ProgramEnvironment = Readonly<Record<string, string | number | boolean | undefined>>
 
-/** A Node.js program, which runs on one or more nodes. */
+/** A Node.js program, which runs on one or more nodes, or a real database. */
 export interface ClusterProgram {
-  /** The main file, relative to the test file or else to the working directory. A program without one only makes calls. */
+  /** The main file, relative to the test file or else to the working directory. A program without one or `server` only makes calls. */
   readonly entry?: string | URL
   /** The number of nodes; 1 by default. Several nodes of `orders` are named `orders-0`, `orders-1` and so on. */
   readonly count?: number
@@ -26,11 +29,20 @@ export interface ClusterProgram {
   readonly graceMs?: number
   /** The packages that each start evaluates afresh, because their variables hold state. */
   readonly isolate?: readonly string[]
+  /** A real database in place of `entry`: `'postgres'` or `'redis'` for a private server, or the URL of a running one. */
+  readonly server?: string
+  /** Creates the data with which every run begins, once. It is SQL, or a function that gets the URL of the scratch database. */
+  readonly prepare?: string | ((url: string) => unknown)
+  /** Reads the `state` that properties see of a database: a query on PostgreSQL, or a function that gets an ioredis client on Redis. */
+  readonly observe?: string | ((redis: Untyped) => unknown)
 }
 
 export type ClusterPrograms = Readonly<Record<string, ClusterProgram>>
 
 const faultKinds: readonly string[] = [...selectableFaults, 'skew']
+
+const codeRule: OptionRule = { expected: 'SQL or a function', fits: (value) => stringRule.fits(value) || functionRule.fits(value) }
+const serverMembers: readonly string[] = ['server', 'prepare', 'observe', 'spare']
 
 const rules: OptionRules<ClusterProgram> = {
   entry: { expected: 'a path or a file URL', fits: (value) => typeof value === 'string' || Object(value).protocol === 'file:' },
@@ -43,6 +55,9 @@ const rules: OptionRules<ClusterProgram> = {
     fits: (value) => isStringList(value) && value.every((kind) => faultKinds.includes(kind)),
   },
   isolate: { expected: 'a list of package names', fits: isStringList },
+  server: stringRule,
+  prepare: codeRule,
+  observe: codeRule,
 }
 
 function isStringList(value: unknown): value is string[] {
@@ -65,6 +80,8 @@ export function validatePrograms(programs: ClusterPrograms, maxNodes: number): v
     if (name in []) fail(`a program cannot be named ${name}, because nodes.${name} is a member of every array; rename it`)
     if (typeof program === 'string') fail(`programs.${name} must be an object; write { entry: ${JSON.stringify(program)} }`)
     validateOptions('checkCluster', program, rules, badOption, `programs.${name}`)
+    const problem = findServerProblem(program)
+    if (problem !== undefined) fail(`programs.${name}${problem}`)
     if (program.entry === undefined && (program.env ?? program.args ?? program.isolate ?? program.graceMs) !== undefined)
       fail(`programs.${name} has no entry; give the path of its main file`)
   }
@@ -77,17 +94,39 @@ export function validatePrograms(programs: ClusterPrograms, maxNodes: number): v
   if (repeated !== undefined) fail(`two programs have the host name ${repeated}; rename one`)
 }
 
+/** Returns the product that the option `server` names, if it is supported. */
+export function findServerKind(server: string): 'postgres' | 'redis' | undefined {
+  if (/^postgres(ql)?:\/\/|^postgres$/.test(server)) return 'postgres'
+  return /^(redis|valkey)s?:\/\/|^redis$/.test(server) ? 'redis' : undefined
+}
+
+/** Returns the end of a message that begins with the program's name. */
+function findServerProblem(program: ClusterProgram): string | undefined {
+  const { server, prepare, observe } = program
+  const expected = "give 'postgres' or 'redis' for a private server, or a postgres:// or redis:// URL"
+  if (server === undefined) return 'server' in program || (prepare ?? observe) !== undefined ? `.server is not set; ${expected}` : undefined
+  const kind = findServerKind(server)
+  if (kind === undefined)
+    return `.server: ${/^[a-z+]+(?=:\/\/|$)/i.exec(server)?.[0] ?? JSON.stringify(redactUrl(server))} is not supported; ${expected}`
+  const [other] = Object.entries(program).find(([member, value]) => !serverMembers.includes(member) && value !== undefined) ?? []
+  if (other !== undefined) return ` is a server, which takes no ${other}; remove it`
+  if (kind === 'postgres') return typeof observe === 'function' ? ".observe must be a query, as in 'select state from job'" : undefined
+  if (typeof prepare === 'string') return '.prepare must be a function, which gets the URL of the Redis database'
+  return typeof observe === 'string' ? ".observe must be a function, as in (redis) => redis.llen('jobs')" : undefined
+}
+
 /**
  * Returns the role of each node, indexed by its ID.
  * @param listedFaults the option `faults`
  */
 export function listRoles(programs: ClusterPrograms, listedFaults: readonly ClusterFaultKind[] = []): NodeRole[] {
-  return Object.entries(programs).flatMap(([program, { entry, count = 1, spare = [], graceMs }]) => {
+  return Object.entries(programs).flatMap(([program, { entry, server, count = 1, spare = [], graceMs }]) => {
     const spared = [...spare]
     // A node without code has no state to lose, and a program that cannot survive a crash rarely survives any other restart.
-    if (entry === undefined) spared.push('crash', 'stop')
+    if (server !== undefined) spared.push('stop')
+    else if (entry === undefined) spared.push('crash', 'stop')
     else if (spare.includes('crash') && !listedFaults.includes('stop')) spared.push('stop')
-    const role = { program, isClient: entry === undefined, spared, graceMs }
+    const role = { program, isClient: (entry ?? server) === undefined, isServer: server !== undefined, spared, graceMs }
     return Array.from({ length: count }, (_, index) => ({ ...role, host: count === 1 ? program : `${program}-${index}` }))
   })
 }

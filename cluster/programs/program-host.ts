@@ -1,4 +1,4 @@
-/** Runs ordinary Node.js programs as the nodes of a cluster. A node is the exports of its program's entry. */
+/** Runs ordinary Node.js programs and real databases as the nodes of a cluster. A node is the exports of its program's entry. */
 
 import { realpathSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -9,10 +9,13 @@ import { suggest } from '../../core/names.ts'
 import { createHostRefusal, probeHost } from '../../runtime/host.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import type { ClusterFaultKind } from '../engine/plan.ts'
-import type { Incarnation, NodeRole } from '../engine/simulator.ts'
+import { type ClusterSimulator, epochMs, type Incarnation, type NodeRole } from '../engine/simulator.ts'
 import { SimulatedFiles } from '../files/simulated-files.ts'
 import type { NodeHost, RunOutside } from '../node-host.ts'
 import type { ClusterNodeContext } from '../options.ts'
+import { trackAwaitSites } from '../sandbox/await-sites.ts'
+import { openRelay } from '../servers/open-relay.ts'
+import { ServerNode } from '../servers/server-node.ts'
 import { simulateSqlite } from '../sqlite/simulated-sqlite.ts'
 import { bindBuiltinFunctions } from './builtin-functions.ts'
 import { Computations } from './computations.ts'
@@ -40,11 +43,16 @@ export class ProgramHost implements NodeHost {
   readonly #nodes: readonly ProgramNode[]
   readonly #compiler: ModuleCompiler = new ModuleCompiler()
   readonly #gaps: Set<Gap> = new Set()
+  readonly #programs: ClusterPrograms
+  /** The nodes that stand for databases, by the names of their programs. */
+  readonly #servers: Map<string, ServerNode> = new Map()
+  #simulator: ClusterSimulator | undefined
   #computations!: Computations
   #processes!: ProcessStates
 
   /** @param folders the folders in which to look for an entry, in order */
   constructor(programs: ClusterPrograms, folders: readonly string[], losesUnsyncedWrites: boolean, faults?: readonly ClusterFaultKind[]) {
+    this.#programs = programs
     this.files = new SimulatedFiles(losesUnsyncedWrites)
     this.roles = listRoles(programs, faults)
     this.#nodes = this.roles.map(({ program, host }, id) => {
@@ -58,6 +66,21 @@ export class ProgramHost implements NodeHost {
 
   get sharesPackages(): boolean {
     return this.#nodes.some(({ registry }) => registry?.sharesPackages)
+  }
+
+  /** Starts and prepares the databases. Unless this throws, `close` must follow. */
+  async open(): Promise<void> {
+    try {
+      for (const [name, program] of Object.entries(this.#programs))
+        if (program.server !== undefined) this.#servers.set(name, new ServerNode(await openRelay(name, program)))
+    } catch (error) {
+      await this.close()
+      throw error
+    }
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#servers.values()].map(({ relay }) => relay.close()))
   }
 
   async findStatefulPackage(differs: () => Promise<boolean | undefined>): Promise<string | undefined> {
@@ -85,12 +108,21 @@ export class ProgramHost implements NodeHost {
     this.#computations = new Computations(patches)
   }
 
-  start(_context: ClusterNodeContext, node: Incarnation, _runOutside: RunOutside, isExact: boolean): unknown {
+  async beginRun(simulator: ClusterSimulator): Promise<void> {
+    if (this.#servers.size === 0) return
+    this.#simulator = simulator
+    for (const server of this.#servers.values()) await server.beginRun(simulator.plan.seed, epochMs)
+    if (simulator.log?.omitsSources === false) trackAwaitSites(simulator)
+  }
+
+  start(_context: ClusterNodeContext, node: Incarnation, runOutside: RunOutside, isExact: boolean): unknown {
     const settings = this.#nodes[node.id] as ProgramNode
     const { entry, environment, args, isolate } = settings
     if (entry === undefined) {
       this.#processes.start(node, environment, [])
-      return {}
+      const server = this.#servers.get(settings.program)
+      server?.start(node, runOutside)
+      return server?.view ?? {}
     }
     settings.registry ??= this.#createRegistry(node.id, entry, isolate)
     const registry = isExact ? this.#createRegistry(node.id, entry, 'all') : settings.registry
@@ -103,12 +135,15 @@ export class ProgramHost implements NodeHost {
   }
 
   finishEvent(): Promise<unknown> | undefined {
-    return this.#computations.finishEvent()
+    const work = [this.#computations.finishEvent()]
+    for (const server of this.#servers.values()) work.push(server.refresh())
+    return work.some(Boolean) ? Promise.all(work) : undefined
   }
 
   async endRun(): Promise<void> {
     this.#processes.endRun()
     this.files.throwIfRefused()
+    if (this.#simulator?.recovery.isComplete && !this.#simulator.isOver) for (const { relay } of this.#servers.values()) relay.reviewRun?.()
   }
 
   listUnusedOptions(): string[] {

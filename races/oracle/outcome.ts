@@ -5,11 +5,11 @@ import { IncomingMessage } from 'node:http'
 import { text as readText } from 'node:stream/consumers'
 import { badOption, thrownText } from '../../core/errors.ts'
 import type { Json } from '../../core/json.ts'
+import { parseIfJson } from '../../core/lossless-json.ts'
 import { settlesWithin } from '../../core/timers.ts'
 import { realDateNow } from '../../runtime/real-time.ts'
 import type { Run } from '../scheduler/run.ts'
 import type { Fixtures } from './fixtures.ts'
-import { parseIfJson } from './lossless-json.ts'
 
 export interface RaceOutcome {
   /** Maps the name of each call to its return value, or to `{ [thrownKey]: message }` if it threw. */

@@ -1,7 +1,7 @@
 /** Describes an HTTP request as an outgoing effect. */
 
 import { isUtf8 } from 'node:buffer'
-import { parseIfJson } from '../../oracle/lossless-json.ts'
+import { parseIfJson } from '../../../core/lossless-json.ts'
 import type { OutgoingEffect } from '../../scheduler/types.ts'
 import { describeRequest, redactTokens } from './describe-request.ts'
 

@@ -1,7 +1,7 @@
 /** Converts the contents of keys to the values of a snapshot. */
 
 import { isUtf8 } from 'node:buffer'
-import { parseIfJson } from '../../oracle/lossless-json.ts'
+import { parseIfJson } from '../../../core/lossless-json.ts'
 import { listPairs } from './commands.ts'
 
 /** Converts a reply of `readKeyScript`. An absent key is `null`. */

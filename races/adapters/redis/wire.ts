@@ -2,6 +2,7 @@
 
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { settlesWithin } from '../../../core/timers.ts'
+import { decodeMessage, encodeReply, encodeRequest, isRequest, measureMessage } from '../../../servers/wire/resp.ts'
 import { cleanupTimeoutMs } from '../../scheduler/cancellation.ts'
 import { countRefusal, createEndedError } from '../../scheduler/fence.ts'
 import type { AdapterEnvironment } from '../adapter.ts'
@@ -12,7 +13,6 @@ import type { RawRedisConnection, RedisDatabase } from './database.ts'
 import { KeySpecs } from './key-specs.ts'
 import { pubSubIo } from './pub-sub.ts'
 import { findRedisScheduler, type RedisScheduler } from './redis-scheduler.ts'
-import { decodeMessage, encodeReply, encodeRequest, isRequest, measureMessage } from './resp.ts'
 import { resolveScript } from './scripts.ts'
 
 export function adaptResp(environment: AdapterEnvironment): WireProtocol {

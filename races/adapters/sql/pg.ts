@@ -3,12 +3,12 @@
 import type { EventEmitter } from 'node:events'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import type { Patches } from '../../../runtime/patches.ts'
+import { fillParameters, findPostgresParser } from '../../../servers/wire/postgres-values.ts'
 import { runOutside } from '../../scheduler/context.ts'
 import { describeRowCount, describeValue } from '../../scheduler/step-facts.ts'
 import type { StepResult } from '../../scheduler/types.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import type { SideConnection, SqlClient } from './database.ts'
-import { fillParameters, findPostgresParser } from './postgres-values.ts'
 import { bindToCaller, findSqlScheduler, type SqlScheduler } from './sql-scheduler.ts'
 
 type Callback = (error?: unknown, ...results: unknown[]) => void

@@ -1,6 +1,7 @@
 /** The state of one PGlite database during a search, and the adapter's own queries on it. */
 
 import { createGap } from '../../../core/gaps.ts'
+import { findPostgresParser } from '../../../servers/wire/postgres-values.ts'
 import { createEndedError } from '../../scheduler/fence.ts'
 import type { OperationControl } from '../../scheduler/operation.ts'
 import type { LockMonitor, Run, RunCall, ServerOperation } from '../../scheduler/run.ts'
@@ -10,7 +11,6 @@ import { borrowMonitor } from '../sql/dialects.ts'
 import type { GeneratedIds } from '../sql/generated-ids.ts'
 import { notificationDelivery, SentNotifications } from '../sql/notifications.ts'
 import { PostgresSession } from '../sql/postgres-session.ts'
-import { findPostgresParser } from '../sql/postgres-values.ts'
 import type { ParsedSql } from '../sql/statement.ts'
 import type { ChangedTables, EmbeddedTables, SqliteRow } from './changed-tables.ts'
 

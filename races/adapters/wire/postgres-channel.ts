@@ -1,8 +1,6 @@
 /** The adapter's own exchanges with a PostgreSQL server. */
 
 import type { DatabaseError } from 'pg-protocol'
-import type { SideConnection } from '../sql/database.ts'
-import { type Login, logInToPostgres } from './logins.ts'
 import {
   decodeMessage,
   decodeResults,
@@ -11,7 +9,9 @@ import {
   measureUntil,
   type PostgresMessage,
   splitMessages,
-} from './postgres-messages.ts'
+} from '../../../servers/wire/postgres-messages.ts'
+import type { SideConnection } from '../sql/database.ts'
+import { type Login, logInToPostgres } from './logins.ts'
 import type { Measure } from './protocol.ts'
 import { identityMarker, SqlChannel, type SqlIdentity } from './sql-channel.ts'
 

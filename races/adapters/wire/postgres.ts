@@ -1,12 +1,5 @@
 /** Turns the requests of any PostgreSQL client into statements for the SQL scheduler. */
 
-import { describeRowCount, describeValue } from '../../scheduler/step-facts.ts'
-import type { StepResult } from '../../scheduler/types.ts'
-import type { AdapterEnvironment } from '../adapter.ts'
-import { fillParameters } from '../sql/postgres-values.ts'
-import type { ScheduledSql } from '../sql/sql-scheduler.ts'
-import { parseSql } from '../sql/statement.ts'
-import { measureHandshake, PostgresChannel, PostgresError, throwIfFailed } from './postgres-channel.ts'
 import {
   decodeParameters,
   decodeResults,
@@ -18,7 +11,14 @@ import {
   readStrings,
   requestCodes,
   splitMessages,
-} from './postgres-messages.ts'
+} from '../../../servers/wire/postgres-messages.ts'
+import { fillParameters } from '../../../servers/wire/postgres-values.ts'
+import { describeRowCount, describeValue } from '../../scheduler/step-facts.ts'
+import type { StepResult } from '../../scheduler/types.ts'
+import type { AdapterEnvironment } from '../adapter.ts'
+import type { ScheduledSql } from '../sql/sql-scheduler.ts'
+import { parseSql } from '../sql/statement.ts'
+import { measureHandshake, PostgresChannel, PostgresError, throwIfFailed } from './postgres-channel.ts'
 import type { Measure, WireProtocol, WireRequest } from './protocol.ts'
 import { SqlProtocolState, WireSqlConnection } from './sql-connection.ts'
 

@@ -1,5 +1,4 @@
 /** Encodes and decodes the messages of RESP 2 and 3, the protocol of Redis. */
-import type { RedisArgument } from './commands.ts'
 
 /** Maps the type byte of each aggregate to the number of elements per counted item. A map (`%`) counts pairs. */
 const aggregates: Readonly<Record<string, number>> = { '*': 1, '~': 1, '>': 1, '%': 2 }
@@ -41,7 +40,7 @@ export function decodeMessage(bytes: Buffer): unknown {
   return decode()
 }
 
-export function encodeRequest(name: string, args: readonly RedisArgument[]): Buffer {
+export function encodeRequest(name: string, args: readonly (string | Buffer)[]): Buffer {
   const parts = [name, ...args].flatMap((arg) => [`$${Buffer.byteLength(arg)}\r\n`, arg, '\r\n'])
   return Buffer.concat([`*${args.length + 1}\r\n`, ...parts].map((part) => (typeof part === 'string' ? Buffer.from(part) : part)))
 }

@@ -1,7 +1,7 @@
 /** Converts between the values and the texts of PostgreSQL. */
 
-import { formatValue } from '../../../core/text/format-value.ts'
-import { parseLosslessJson } from '../../oracle/lossless-json.ts'
+import { parseLosslessJson } from '../../core/lossless-json.ts'
+import { formatValue } from '../../core/text/format-value.ts'
 
 /** Returns the parser for the text of a PostgreSQL type, by its OID. It covers booleans, numbers and JSON, and arrays of simple values. */
 export function findPostgresParser(type: number): (text: string) => unknown {

@@ -3,8 +3,7 @@ import { createRequire } from 'node:module'
 import type { serialize } from 'pg-protocol'
 import type { BackendMessage, CommandCompleteMessage, Field, RowDescriptionMessage } from 'pg-protocol/dist/messages.js'
 import type { Parser } from 'pg-protocol/dist/parser.js'
-import { findPostgresParser } from '../sql/postgres-values.ts'
-import type { Measure } from './protocol.ts'
+import { findPostgresParser } from './postgres-values.ts'
 
 /** A message with a type byte, which all have but the first of a connection. */
 export interface PostgresMessage {
@@ -53,7 +52,7 @@ function findEnd(bytes: Buffer, start: number): number {
 /**
  * Returns a function that finds the end of one reply, which is the first message that satisfies `isLast`. `isLast` sees each message once.
  */
-export function measureUntil(isLast: (type: string, body: Buffer) => boolean): Measure {
+export function measureUntil(isLast: (type: string, body: Buffer) => boolean): (bytes: Buffer) => number {
   let at = 0
   return (bytes) => {
     for (let end = findEnd(bytes, at); end > 0; at = end, end = findEnd(bytes, at))
@@ -138,8 +137,8 @@ function decodeValue({ dataTypeID, format }: Field, value: Buffer | null): unkno
   return format === 'text' ? findPostgresParser(dataTypeID)(String(value)) : (binaryDecoders[dataTypeID]?.(value) ?? value)
 }
 
-export function encodeMessage(type: string, body: string): PostgresMessage {
-  const bytes = Buffer.from(`${type}\0\0\0\0${body}`)
+export function encodeMessage(type: string, body: string | Buffer): PostgresMessage {
+  const bytes = Buffer.concat([Buffer.from(`${type}\0\0\0\0`), Buffer.from(body)])
   bytes.writeUInt32BE(bytes.length - 1, 1)
   return { type, bytes }
 }

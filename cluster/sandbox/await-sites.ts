@@ -1,0 +1,48 @@
+/**
+ * Finds the line of code that awaits the reply of a database. The stack of the request's write rarely has it, because a pool writes from a
+ * callback. Instead, each `await` and `then` records its line, and the first that the reply resumes outside the client library counts.
+ */
+import { promiseHooks } from 'node:v8'
+import { findPackageName, formatCallSite, isForeignFile, listCallSites } from '../../runtime/caller-files.ts'
+import { type LoggedExchange, sourceLine } from '../engine/log.ts'
+import type { ClusterSimulator } from '../engine/simulator.ts'
+import { getEnteredNode } from './context.ts'
+
+/** The packages that send the statements of others. */
+const clientPackages =
+  /^(pg(-.*)?|postgres|@?prisma(\/.*)?|drizzle-orm|knex|kysely|sequelize|typeorm|io(redis|valkey)|@?redis(\/.*)?|standard-as-callback|tslib)$/
+/** The names of functions that do the same in any other package. */
+const wrapperNames = /^(_*(query|exec(ute)?(Sql|Query|Command|Script)?|eval(Script)?|run(Query|Script)?))$/i
+const maxFrames = 8
+
+/** The exchange whose reply has just arrived, and the number of that event. */
+let awaited: { readonly exchange: LoggedExchange; readonly event: number } | undefined
+
+/** Records the lines until the run ends. That takes some microseconds for each promise. */
+export function trackAwaitSites(simulator: ClusterSimulator): void {
+  const sites = new WeakMap<object, NodeJS.CallSite>()
+  const init = (promise: object, parent: object | undefined): void => {
+    const site = parent && getEnteredNode() && listCallSites(init, maxFrames).find(isOwnStatement)
+    if (site !== undefined) sites.set(promise, site)
+  }
+  const before = (promise: object): void => {
+    const site = sites.get(promise)
+    if (site === undefined || awaited?.event !== simulator.eventCount) return
+    awaited.exchange[sourceLine] = formatCallSite(site)
+    awaited = undefined
+  }
+  const stop = promiseHooks.createHook({ init, before })
+  awaited = undefined
+  simulator.observer.onStop(() => stop())
+}
+
+/** Announces that a reply reaches its node in the current event. */
+export function locateWaiter(exchange: LoggedExchange): void {
+  awaited = { exchange, event: getEnteredNode()?.simulator.eventCount ?? -1 }
+}
+
+function isOwnStatement(site: NodeJS.CallSite): boolean {
+  const file = site.getScriptNameOrSourceURL() ?? ''
+  if (site.isAsync() || !isForeignFile(file)) return false
+  return !clientPackages.test(findPackageName(file) ?? '') && !wrapperNames.test(site.getFunctionName() ?? '')
+}

@@ -1,0 +1,135 @@
+/**
+ * Gives a scratch database the simulator's clock and random numbers. Each database has a `pg_catalog` of its own, so its functions can be
+ * replaced without any effect on the rest of the server.
+ *
+ * The setting `counterpoint.clock` holds the times at which a session's transaction and statement began. A session without it belongs to
+ * `prepare`, whose clock stands still and whose random numbers come from a sequence.
+ */
+import type { Client } from 'pg'
+import { quoteLiteral, replaceClockKeywords } from './statements.ts'
+
+/** The first key of the advisory lock on which a session sleeps. The second is its process ID. */
+export const sleepLockKey = 0x636f756e
+/** Begins the notice with which a session announces the seconds for which it sleeps. */
+export const sleepNotice = 'counterpoint sleeps '
+
+/** Returns the statement that sets a session's clock. The times are in microseconds. */
+export function formatClockSetting(transactionUs: number, statementUs: number): string {
+  return `set counterpoint.clock = '${formatTime(transactionUs)} ${formatTime(statementUs)}'`
+}
+
+function formatTime(us: number): string {
+  return `${new Date(Math.floor(us / 1000)).toISOString().slice(0, -1)}${String(us % 1000).padStart(3, '0')}Z`
+}
+
+/** Returns the script that replaces the functions of a new database. */
+export function writeVirtualCatalog(preparedAtMs: number, serverVersion: number): string {
+  const setting = "nullif(current_setting('counterpoint.clock', true), '')"
+  const readTime = (part: number): string =>
+    `coalesce(split_part(${setting}, ' ', ${part}), '${formatTime(1000 * preparedAtMs)}')::timestamptz`
+  const digits = (count: number): string => `left(md5(random()::text || random()::text || ${readTime(2)}), ${count})`
+  const randomUuid = `(${digits(12)} || '4' || ${digits(3)} || '8' || ${digits(15)})::uuid`
+  const rename = (signature: string): string => `alter function pg_catalog.${signature} rename to real_${signature.split('(')[0]};`
+  const define = (signature: string, returns: string, body: string): string =>
+    `create or replace function pg_catalog.${signature} returns ${returns} language sql as $f$ select ${body} $f$;`
+  const replace = (signature: string, returns: string, body: string): string => rename(signature) + define(signature, returns, body)
+  const keywordTypes = { current_timestamp: 'timestamptz', localtimestamp: 'timestamp', current_time: 'timetz', localtime: 'time' }
+  const isOurs = 'exists (select from pg_stat_activity where pid = $1 and datname = current_database())'
+  return `
+    create schema counterpoint;
+    grant usage on schema counterpoint to public;
+    create sequence counterpoint.draws;
+    create sequence counterpoint.schema_changes;
+    -- The time in microseconds, for a statement that has waited. The setting of its session cannot change meanwhile.
+    create sequence counterpoint.latest_us;
+    grant all on all sequences in schema counterpoint to public;
+    ${replace('now()', 'timestamptz stable', readTime(1))}
+    ${replace('transaction_timestamp()', 'timestamptz stable', readTime(1))}
+    ${replace('statement_timestamp()', 'timestamptz stable', readTime(2))}
+    ${replace('clock_timestamp()', 'timestamptz', `greatest(${readTime(2)}, 'epoch'::timestamptz + pg_sequence_last_value('counterpoint.latest_us') * interval '1 us')`)}
+    ${replace('timeofday()', 'text', "to_char(clock_timestamp(), 'Dy Mon DD HH24:MI:SS.US YYYY TZ')")}
+    ${define('"current_date"()', 'date stable', `${readTime(1)}::date`)}
+    ${Object.entries(keywordTypes)
+      .map(
+        ([keyword, type]) =>
+          define(`"${keyword}"()`, `${type} stable`, `${readTime(1)}::${type}`) +
+          define(`"${keyword}"(int)`, `${type} stable`, `to_timestamp(round(extract(epoch from now())::numeric, $1))::${type}`),
+      )
+      .join('')}
+    ${['timestamp', 'timestamptz'].map((type) => define(`age(${type})`, 'interval stable', `age(now()::date::${type}, $1)`)).join('')}
+    ${replace('random()', 'float8', `case when ${setting} is null then ('x' || left(md5(nextval('counterpoint.draws')::text), 13))::bit(52)::int8 / 2 ^ 52 else real_random() end`)}
+    ${(serverVersion >= 130_000 ? replace : define)('gen_random_uuid()', 'uuid', randomUuid)}
+    ${serverVersion < 180_000 ? '' : replace('uuidv4()', 'uuid', 'gen_random_uuid()')}
+    ${serverVersion < 180_000 ? '' : replace('uuidv7()', 'uuid', `(lpad(to_hex(floor(extract(epoch from clock_timestamp()) * 1000)::int8), 12, '0') || '7' || lpad(to_hex(extract(microseconds from clock_timestamp())::int % 1000), 3, '0') || '8' || ${digits(15)})::uuid`)}
+    ${rename('pg_sleep(float8)')}
+    create function pg_catalog.pg_sleep(float8) returns void language plpgsql strict as $f$ begin
+      if $1 <= 0 or ${setting} is null then return; end if;
+      raise info '${sleepNotice}%', $1;
+      perform pg_advisory_lock(${sleepLockKey}, pg_backend_pid()), pg_advisory_unlock(${sleepLockKey}, pg_backend_pid());
+    end $f$;
+    ${define('pg_sleep_for(interval)', 'void', 'pg_sleep(extract(epoch from $1))')}
+    ${define('pg_sleep_until(timestamptz)', 'void', 'pg_sleep_for($1 - clock_timestamp())')}
+    ${replace('pg_cancel_backend(int)', 'boolean', `case when ${isOurs} then real_pg_cancel_backend($1) else false end`)}
+    ${rename(serverVersion >= 140_000 ? 'pg_terminate_backend(int, int8)' : 'pg_terminate_backend(int)')}
+    ${define('pg_terminate_backend(int, int8 default 0)', 'boolean', `case when ${isOurs} then real_pg_terminate_backend($1) else false end`)}
+    create function counterpoint.note_change() returns event_trigger language plpgsql security definer as $f$
+    declare generator record;
+    begin
+      if tg_event = 'sql_drop' then
+        perform nextval('counterpoint.schema_changes') from pg_event_trigger_dropped_objects() where not is_temporary limit 1;
+        return;
+      end if;
+      perform nextval('counterpoint.schema_changes') from pg_event_trigger_ddl_commands() where schema_name is distinct from 'pg_temp' limit 1;
+      for generator in select oid::regprocedure signature, prorettype::regtype result from pg_proc
+        where tg_tag = 'CREATE EXTENSION' and probin ~ 'pgcrypto|uuid-ossp' and proname ~ '^(uuid_generate_v[14]|gen_random_)'
+      loop
+        execute format('create or replace function %s returns %s language sql as %L', generator.signature, generator.result,
+          case when generator.result = 'uuid'::regtype then 'select pg_catalog.gen_random_uuid()'
+          else 'select substr(decode(string_agg(md5(random()::text), ''''), ''hex''), 1, $1) from generate_series(0, $1 / 16)' end);
+      end loop;
+    end $f$;
+    create event trigger counterpoint_change on ddl_command_end execute function counterpoint.note_change();
+    create event trigger counterpoint_drop on sql_drop execute function counterpoint.note_change();`
+}
+
+/** The condition on `pg_namespace` for the schemas that `prepare` and the nodes have created. */
+export const isUserSchema = "nspname !~ '^(pg_|information_schema$|counterpoint$)'"
+
+/** Lists the stored code, each piece as a statement that defines it again. */
+const definitionsQuery = `
+  with spaces as (select oid from pg_namespace where ${isUserSchema}), tables as (select oid, relkind from pg_class where relnamespace in (table spaces))
+  select format('alter table only %s alter %I set default %s', adrelid::regclass, attname, pg_get_expr(adbin, adrelid)) definition
+    from pg_attrdef join pg_attribute on (attrelid, attnum) = (adrelid, adnum) where adrelid in (select oid from tables)
+  union all select format('alter domain %s set default %s', oid::regtype, pg_get_expr(typdefaultbin, 0)) from pg_type where typnamespace in (table spaces) and typtype = 'd'
+  union all select pg_get_functiondef(oid) from pg_proc where pronamespace in (table spaces) and prokind in ('f', 'p')
+  union all select format('create or replace view %s as %s', oid::regclass, pg_get_viewdef(oid)) from tables where relkind = 'v'
+  union all select format('alter table %s drop constraint %I, add constraint %2$I %s', conrelid::regclass, conname, pg_get_constraintdef(oid))
+    from pg_constraint where contype = 'c' and coninhcount = 0 and conrelid in (select oid from tables)
+  union all select format('drop trigger %I on %s; %s', tgname, tgrelid::regclass, pg_get_triggerdef(oid)) from pg_trigger where tgqual is not null
+  union all select format('alter policy %I on %I.%I', policyname, schemaname, tablename) || concat(' using (' || qual || ')', ' with check (' || with_check || ')') from pg_policies`
+
+/** Rewrites the clock keywords in the defaults, functions, views, constraints, triggers and policies that `prepare` has created. */
+export async function rewriteStoredCode(client: Client): Promise<void> {
+  for (const { definition } of (await client.query<{ definition: string }>(definitionsQuery)).rows) {
+    const rewritten = replaceClockKeywords(definition)
+    if (rewritten !== definition) await client.query(rewritten)
+  }
+}
+
+/**
+ * Moves the timestamps that `prepare` has taken from a real clock, through a keyword or in another process, to its virtual time.
+ * @param realStart the real time at which `prepare` began
+ * @returns a column whose timestamp seems to be computed from a real clock, if there is one
+ */
+export async function moveRealTimestamps(client: Client, realStart: string): Promise<string | undefined> {
+  const { rows } = await client.query<{ table: string; column: string }>(`
+    select attrelid::regclass::text "table", quote_ident(attname) "column" from pg_attribute join pg_class c on c.oid = attrelid join pg_namespace n on n.oid = relnamespace
+    where relkind = 'r' and ${isUserSchema} and atttypid in ('timestamp'::regtype, 'timestamptz'::regtype) and attgenerated = '' and pg_relation_size(attrelid) > 0`)
+  const isWithin = (column: string, margin: string): string =>
+    `${column} between ${quoteLiteral(realStart)}::timestamptz - interval '${margin}' and real_clock_timestamp() + interval '${margin}'`
+  for (const { table, column } of rows) {
+    await client.query(`update only ${table} set ${column} = now() where ${isWithin(column, '1 s')}`)
+    if ((await client.query(`select from only ${table} where ${isWithin(column, '2 days')}`)).rowCount) return `${table}.${column}`
+  }
+  return undefined
+}

@@ -1,0 +1,97 @@
+/**
+ * The interface between a simulated node and the real database behind it.
+ *
+ * A *relay* executes the requests of the node's connections on the server, one at a time and while virtual time stands still. Each method
+ * that returns a promise resolves only once the server is *quiet*: every request has its reply, or waits for another session or for a timer.
+ * The replies are therefore a function of the order and the virtual times of the calls, and a run repeats exactly.
+ *
+ * No two such methods overlap. If one rejects, so does the whole check.
+ */
+
+export interface Relay {
+  /** The port on which the node listens. */
+  readonly port: number
+  /** Ends all sessions, and restores the data that `prepare` has left. `seed` determines the random numbers of the next run. */
+  reset(seed: number): Promise<void>
+  /** Begins a life of the node. The sessions of the previous life end as in a crash, and committed data stays. */
+  start(clock: RelayClock): Promise<void>
+  /** Creates the session of a new connection. It does no I/O. */
+  accept(client: RelayClient): RelaySession
+  /** Returns whether the result of `observe` may differ from the previous one. It is false if the user has given no `observe`. */
+  isObservationStale(dateMs: number): boolean
+  /** Returns the state that properties see. */
+  observe(dateMs: number): Promise<unknown>
+  /** Called after a run without a violation. It throws if the run has shown a mistake in the options. */
+  reviewRun?(): void
+  /** Removes everything that the relay has created on the server. */
+  close(): Promise<void>
+}
+
+/** The virtual time of one life of the node. */
+export interface RelayClock {
+  /** The date in milliseconds. It has a fraction. */
+  readonly dateMs: number
+  /**
+   * Starts a timer that a crash cancels, and returns a function that cancels it too. Under steering it may fire late.
+   * @param text completes "timeout" in reports, as in `of a blocking command`
+   * @param fire resolves once the server is quiet
+   */
+  startTimer(delayMs: number, text: string, fire: () => Promise<void>): () => void
+}
+
+/** The node's end of a connection. It sends once the server is quiet, connection by connection, so the real order of calls is irrelevant. */
+export interface RelayClient {
+  write(reply: RelayReply): void
+  /** Closes the connection after the replies so far. `RelaySession.close` follows when the client has closed its end. */
+  end(): void
+}
+
+export interface RelaySession<Request extends RelayRequest = RelayRequest> {
+  /** Takes the client's bytes as it writes them, and returns the requests that they complete. It does no I/O. */
+  split(bytes: Buffer): Request[]
+  /** Executes a request that has arrived, or queues it behind one that waits. Requests arrive in order, but the last ones may be lost. */
+  execute(request: Request): Promise<void>
+  /** Ends the session, because its connection has closed. */
+  close(): Promise<void>
+}
+
+export interface RelayRequest {
+  /** Returns `undefined` if the request executes nothing, as a login does. Only runs with a log call this, and they do so at once. */
+  describe(): RequestText | undefined
+}
+
+/** The texts of a request, each on one line. The pattern of a model's step may match either. */
+export interface RequestText {
+  /** The request with its arguments, as reports show it. */
+  readonly shown: string
+  /** The code that it executes, such as a statement with its placeholders, or the source of a script. */
+  readonly code: string
+}
+
+export interface RelayReply {
+  readonly bytes: Buffer
+  /** The request that the bytes answer. A notification has none. */
+  readonly request?: RelayRequest | undefined
+  /** Returns `undefined` if reports omit the reply. The text must be the same in each execution of a run. */
+  describe(): ReplyText | undefined
+}
+
+export interface ReplyText {
+  readonly shown: string
+  /** Whether the request has found nothing, as an idle poll does. */
+  readonly isEmpty: boolean
+}
+
+/** The user's options for a relay, and the means to run the user's code. */
+export interface RelayOptions<Prepare, Observe> {
+  /** The beginning of error messages, such as `checkCluster: programs.db`. */
+  readonly context: string
+  /** The URL of the user's server. Without one, the relay starts a private server. */
+  readonly url: string | undefined
+  readonly prepare: Prepare | undefined
+  readonly observe: Observe | undefined
+  /** The date at which `prepare` runs, shortly before that at which every run begins. */
+  readonly preparedAtMs: number
+  /** Calls the user's `prepare` with that date and with seeded randomness, so that it stores the same data in every check. */
+  runPrepare(body: () => unknown): Promise<void>
+}
