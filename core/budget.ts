@@ -16,7 +16,7 @@ export interface BudgetLimits {
 const stepsPerClockCheck = 1 << 20
 
 /** The time between two measurements of the heap, by any budget. */
-const msPerHeapCheck = 10
+const msPerHeapCheck = 25
 const heap = { gauge: new MemoryGauge(Number.POSITIVE_INFINITY), checkedAt: 0 }
 
 /**

@@ -15,11 +15,19 @@ const fields: Readonly<Record<keyof Outcome, true>> = { state: true, returns: tr
 export function validateOutcomes(result: unknown, f: string, spec: Spec): readonly Outcome[] | string {
   if (typeof result === 'string') return result
   const outcomes: readonly unknown[] = Array.isArray(result) ? result : [result]
-  for (const outcome of outcomes) {
-    const fault = describeDefect(outcome)
+  for (let i = 0; i < outcomes.length; i++) {
+    const fault = isUsualOutcome(outcomes[i]) ? null : describeDefect(outcomes[i])
     if (fault !== null) throw new HistoryError('specification', `${spec.name}: ${f} returned ${fault}`)
   }
   return outcomes as readonly Outcome[]
+}
+
+/** Whether an outcome has only a state, a result or both. This test runs for every step of a search. */
+function isUsualOutcome(outcome: unknown): boolean {
+  if ((outcome as object | null | undefined)?.constructor !== Object) return false
+  for (const field in outcome as Outcome)
+    if ((field !== 'state' && field !== 'returns') || (outcome as Outcome)[field] === undefined) return false
+  return true
 }
 
 function describeDefect(outcome: unknown): string | null {
@@ -31,8 +39,7 @@ function describeDefect(outcome: unknown): string | null {
   }
   const { state, returns, completes } = outcome as Outcome
   for (const field in outcome as Outcome)
-    if (field !== 'state' && field !== 'returns' && !Object.hasOwn(fields, field))
-      return `an outcome with the unknown field "${field}"${suggest(field, Object.keys(fields))}`
+    if (!Object.hasOwn(fields, field)) return `an outcome with the unknown field "${field}"${suggest(field, Object.keys(fields))}`
   if (state === undefined && 'state' in (outcome as Outcome))
     return 'an outcome whose state is undefined; set state to the next state, or omit it if the state is unchanged'
   if (returns === undefined && 'returns' in (outcome as Outcome))

@@ -149,10 +149,15 @@ describe('the explanation of a violation', () => {
     })
   })
 
-  it('is minimized if that update overlaps the failing call', () => {
-    const events = '0 write 1, 0 ok, 0 write 2, 1 read, 1 ok 2, 1 read, 0 ok, 1 ok 1'
-    const { decision } = verifyOperations(parseHistoryLine(`${'0 read, 0 ok 0, '.repeat(16)}${events}`), cell)
-    expect(decision).toMatchObject({ isMinimal: true, core: [{ input: 1 }, { output: 2 }, { output: 1 }] })
+  it('has an operation that saw the effect of that update, if the update had not returned', () => {
+    expect(explain('write 1', 'crashed write 2', 'add 0', 'read = 2', 'read = 1')).toMatchObject({
+      core: [0, 1, 3, 4],
+      sentence: expect.stringMatching(/last possible before write 2.*, which read → 2 .* had already followed/),
+    })
+  })
+
+  it('is minimized if no update made the result impossible before the call', () => {
+    expect(explain(['cas [0,1] = true', 'cas [0,2] = true'])).toMatchObject({ isMinimal: true, core: [0, 1] })
   })
 
   it('has the last update if the result was never possible', () => {

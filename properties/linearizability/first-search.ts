@@ -51,39 +51,30 @@ const satisfied = 1
 const placed = 2
 
 /** An operation, with its part of the search's state. */
-class Entry {
+interface Entry {
   readonly operation: Operation
   /** The operation as the specification receives it. */
   readonly argument: Operation
   readonly isObserver: boolean
   /** Shared by the operations of one name. Only once one of them has left a state unchanged are the others tested for that. */
   readonly kind: { mayBeIdle: boolean }
-  status = waiting
+  /** The index of the first return after the operation's call, and that of its own return, which is -1 if it crashed. */
+  readonly from: number
+  to: number
+  status: number
   /** The status that a placed operation had before. */
-  formerStatus = waiting
-  /** The operation's last position in a trail, which `listOrder` sets. */
-  position = 0
+  formerStatus: number
   /** The `#epoch` in which the operation was last found not to be satisfied. */
-  testedIn = -1
-  /** The numbers of completed and crashed operations that were called before this one returned. */
-  completedCalls = 0
-  crashedCalls = 0
+  testedIn: number
+  /** The number of crashed operations that were called before this one returned. */
+  crashedCalls: number
   /** Whether a dead end has been recorded at this operation's return. */
-  hasDeadEnds = false
+  hasDeadEnds: boolean
   /** The previous and next crashed operations that the specification cannot tell from this one. Such twins are used in call order. */
-  olderTwin: Entry | null = null
-  newerTwin: Entry | null = null
+  olderTwin: Entry | null
+  newerTwin: Entry | null
   /** The node that added this crashed operation to the list of used ones. */
-  use: UsedList | null = null
-  /** Collects the states in which this operation's return is passed, by key. */
-  passedIn: Map<string, Value> | null = null
-
-  constructor(operation: Operation, argument: Operation, isObserver: boolean, kind: Entry['kind']) {
-    this.operation = operation
-    this.argument = argument
-    this.isObserver = isObserver
-    this.kind = kind
-  }
+  use: UsedList | null
 }
 
 /** The crashed operations on a path, from the last. The list is immutable, so that dead ends share it. */
@@ -167,6 +158,9 @@ export class FirstSearch {
   #nextSample = stepsPerTimeCheck
   /** The estimated size of a recent state. */
   #stateBytes = 0
+  /** The credit that a call to the specification costs. */
+  #stepCost = 1
+  #onPass: ((at: number, state: Value) => void) | null = null
   /** Whether the search has ended without a verdict, because of its memory limit or its policies. */
   hasGivenUp = false
 
@@ -217,37 +211,47 @@ export class FirstSearch {
   }
 
   #createEntries(): void {
-    const spec = this.#spec
+    const [operations, spec, returns] = [this.#operations, this.#spec, this.#returns]
     const kinds = new Map<string, Entry['kind']>()
-    for (const operation of this.#operations) {
-      const { f, key, input, output } = operation
+    /** The completed operations that have not returned yet, by descending return. */
+    const open: Entry[] = []
+    for (let i = 0; i < operations.length; i++) {
+      const operation = operations[i] as Operation
+      const { f, key, input, output = null } = operation
       requirePlainData(input)
-      if (output !== undefined) requirePlainData(output)
+      requirePlainData(output)
       const isCrashed = operation.return === Number.POSITIVE_INFINITY
-      let kind = kinds.get(f)
-      if (kind === undefined) {
-        kind = { mayBeIdle: false }
-        kinds.set(f, kind)
+      const kind = kinds.get(f) ?? { mayBeIdle: false }
+      kinds.set(f, kind)
+      const entry: Entry = {
+        operation,
+        // The search merges only crashed operations, so the fields that the others use matter only if they include the key.
+        argument: this.#isCustom && (isCrashed || key !== undefined) ? watchFields(operation, spec) : operation,
+        isObserver: isObserving(operation, spec),
+        kind,
+        from: returns.length,
+        to: -1,
+        status: waiting,
+        formerStatus: waiting,
+        testedIn: -1,
+        crashedCalls: 0,
+        hasDeadEnds: false,
+        olderTwin: null,
+        newerTwin: null,
+        use: null,
       }
-      // The search merges only crashed operations, so the fields that the others use matter only if they include the key.
-      const argument = this.#isCustom && (isCrashed || key !== undefined) ? watchFields(operation, spec) : operation
-      const entry = new Entry(operation, argument, isObserving(operation, spec), kind)
-      this.#listReturnsBefore(operation.call)
       if (!isCrashed) {
         this.#completed.push(entry)
-        insertByReturn(this.#pending, entry)
+        let at = open.length
+        for (; at > 0 && (open[at - 1] as Entry).operation.return < operation.return; at--) open[at] = open[at - 1] as Entry
+        open[at] = entry
       } else if (!entry.isObserver) this.#crashed.push(entry)
-    }
-    this.#listReturnsBefore(Number.POSITIVE_INFINITY)
-  }
-
-  #listReturnsBefore(position: number): void {
-    const pending = this.#pending
-    while (pending.length > 0 && (pending[pending.length - 1] as Entry).operation.return < position) {
-      const entry = pending.pop() as Entry
-      entry.completedCalls = this.#completed.length
-      entry.crashedCalls = this.#crashed.length
-      this.#returns.push(entry)
+      const nextCall = i + 1 < operations.length ? (operations[i + 1] as Operation).call : Number.POSITIVE_INFINITY
+      while (open.length > 0 && (open[open.length - 1] as Entry).operation.return < nextCall) {
+        const returning = open.pop() as Entry
+        returning.to = returns.push(returning) - 1
+        returning.crashedCalls = this.#crashed.length
+      }
     }
   }
 
@@ -266,15 +270,23 @@ export class FirstSearch {
   /** Satisfies what it can, and passes the returns that need no choice. Returns false if none is left. */
   #passReturns(): boolean {
     const pending = this.#pending
+    const completed = this.#completed
     while (this.#at < this.#returns.length) {
+      for (; this.#called < completed.length && (completed[this.#called] as Entry).from <= this.#at; this.#called++) {
+        const called = completed[this.#called] as Entry
+        let i = pending.length
+        for (; i > 0 && (pending[i - 1] as Entry).to < called.to; i--) pending[i] = pending[i - 1] as Entry
+        pending[i] = called
+      }
       const next = this.#returns[this.#at] as Entry
-      while (this.#called < next.completedCalls) insertByReturn(pending, this.#completed[this.#called++] as Entry)
       if (next.status !== placed) {
         for (let i = pending.length - 1; i >= 0; i--) {
           const entry = pending[i] as Entry
           if (entry.status !== waiting || entry.testedIn === this.#epoch) continue
           // The returning update is about to be tried anyway.
-          if (entry.isObserver || (entry.kind.mayBeIdle && entry !== next)) this.#satisfy(entry)
+          if (!entry.isObserver && (!entry.kind.mayBeIdle || entry === next)) continue
+          entry.testedIn = this.#epoch
+          this.#tryOperation(entry, null)
         }
         if (next.status === waiting || !next.isObserver) return true
       }
@@ -284,24 +296,9 @@ export class FirstSearch {
   }
 
   #passReturn(): void {
-    const { passedIn } = this.#pending.pop() as Entry
-    if (passedIn !== null && passedIn.size <= maxReportedStates) passedIn.set(keyOf(this.#state), this.#state)
+    this.#onPass?.(this.#at, this.#state)
+    this.#pending.pop()
     this.#at++
-  }
-
-  /** Satisfies an operation if it is legal without changing the state. */
-  #satisfy(entry: Entry): void {
-    const state = this.#state
-    entry.testedIn = this.#epoch
-    for (const outcome of this.#call(state, entry)) {
-      if (!acceptsOutcome(outcome, entry.operation, this.#spec)) continue
-      if (outcome.state !== undefined && !areEqual(outcome.state, state)) {
-        if (entry.isObserver) throw observerError(entry.operation, this.#spec)
-      } else if (entry.status === waiting) {
-        entry.status = satisfied
-        this.#trail.push(entry)
-      }
-    }
   }
 
   #pushFrame(): void {
@@ -325,13 +322,13 @@ export class FirstSearch {
   }
 
   #earn(returns: number): void {
-    this.#credit += returns * (stepsPerReturn + stepsPerPending * this.#pending.length) * (1 + ((this.#stateBytes / bytesPerStep) | 0))
+    this.#credit += returns * (stepsPerReturn + stepsPerPending * this.#pending.length) * this.#stepCost
   }
 
   /** Takes the next choice of the newest frame. If it has none, pops it and returns false. */
   #advance(): boolean {
     const frame = this.#frames[this.#frames.length - 1] as Frame
-    this.#restore(frame)
+    if (frame.tried >= 0) this.#restore(frame)
     if (frame.tried < 0) {
       frame.tried = 0
       if ((this.#returns[frame.at] as Entry).status === satisfied) {
@@ -339,9 +336,8 @@ export class FirstSearch {
         return true
       }
     }
-    if (frame.hasMoreOutcomes && this.#place(frame, frame.entry as Entry, frame.outcome + 1)) return true
-    for (let entry = this.#nextCandidate(frame); entry !== null; entry = this.#nextCandidate(frame))
-      if (this.#place(frame, entry, 0)) return true
+    for (let entry = frame.hasMoreOutcomes ? frame.entry : this.#nextCandidate(frame); entry !== null; entry = this.#nextCandidate(frame))
+      if (this.#tryOperation(entry, frame)) return true
     this.#addDeadEnd()
     this.#frames.pop()
     return false
@@ -362,11 +358,9 @@ export class FirstSearch {
     if (this.#at === frame.at) return
     const pending = this.#pending
     while (this.#at > frame.at) pending.push(this.#returns[--this.#at] as Entry)
-    const { operation, completedCalls } = this.#returns[frame.at] as Entry
     let kept = 0
-    for (const entry of pending) if (entry.operation.call <= operation.return) pending[kept++] = entry
-    while (pending.length > kept) pending.pop()
-    this.#called = completedCalls
+    for (let i = 0; i < pending.length; i++) if ((pending[i] as Entry).from <= frame.at) pending[kept++] = pending[i] as Entry
+    for (; pending.length > kept; this.#called--) pending.pop()
     if (frame.at < this.#earliest) {
       this.#earn(this.#earliest - frame.at)
       this.#earliest = frame.at
@@ -380,8 +374,8 @@ export class FirstSearch {
     let state = (frames[depth] as Frame).state as Value
     for (; depth + 1 < frames.length; depth++) {
       const { entry, outcome } = frames[depth] as Frame
-      const again: Outcome | undefined = entry === null ? {} : this.#call(state, entry)[outcome]
-      if (again === undefined) throw impurityError((entry as Entry).operation, this.#spec)
+      const again = entry === null ? {} : listOutcomes(state, entry.operation, this.#spec)[outcome]
+      if (typeof again !== 'object') throw impurityError((entry as Entry).operation, this.#spec)
       if (again.state !== undefined) state = this.#isCustom ? freezeState(again.state, this.#spec) : again.state
       ;(frames[depth + 1] as Frame).state = state
     }
@@ -394,12 +388,12 @@ export class FirstSearch {
       const entry = pending[pending.length - ++frame.tried] as Entry
       if (!entry.isObserver && entry.status !== placed) return entry
     }
-    const { operation, crashedCalls } = this.#returns[frame.at] as Entry
+    const { crashedCalls } = this.#returns[frame.at] as Entry
     while (frame.tried < pending.length + crashedCalls) {
       const age = frame.tried++ - pending.length
       let entry = this.#crashed[crashedCalls - 1 - age] as Entry
       // Twins are considered once, at the age of the newest that has been called.
-      if (entry.status === placed || (entry.newerTwin !== null && entry.newerTwin.operation.call <= operation.return)) continue
+      if (entry.status === placed || (entry.newerTwin !== null && entry.newerTwin.from <= frame.at)) continue
       if (!this.#isAllowed(age, crashedCalls)) {
         this.#isCut = true
         break
@@ -423,18 +417,32 @@ export class FirstSearch {
     return age < recentCrashes && last.operation.call >= (this.#crashed[crashedCalls - recentCrashes] as Entry).operation.call
   }
 
-  /** Places an operation with its first useful outcome from index `first` on. Returns false if it has none. */
-  #place(frame: Frame, entry: Entry, first: number): boolean {
+  /**
+   * Applies an operation to the current state, and adds it to the trail if it has a useful outcome. Returns whether it is placed.
+   * @param frame if null, the operation is only satisfied, by an outcome that leaves the state unchanged. Otherwise it is placed, with an
+   * outcome that the frame has not tried.
+   */
+  #tryOperation(entry: Entry, frame: Frame | null): boolean {
+    const { operation, isObserver } = entry
     const state = this.#state
-    const isCrashed = entry.operation.return === Number.POSITIVE_INFINITY
-    const outcomes = this.#call(state, entry)
-    frame.hasMoreOutcomes = false
-    for (let i = first; i < outcomes.length; i++) {
+    this.#steps++
+    this.#credit -= this.#stepCost
+    const outcomes = listOutcomes(state, operation, this.#spec, entry.argument)
+    if (typeof outcomes === 'string') return false
+    for (let i = frame === null || frame.entry !== entry ? 0 : frame.outcome + 1; i < outcomes.length; i++) {
       const outcome = outcomes[i] as Outcome
-      if (!acceptsOutcome(outcome, entry.operation, this.#spec)) continue
+      if (!acceptsOutcome(outcome, operation, this.#spec)) continue
       const { state: next = state } = outcome
-      if (next === state || (isCrashed && areEqual(next, state))) {
-        if (isCrashed || entry.status === satisfied) continue
+      const isIdle = next === state || ((frame === null || entry.to < 0) && areEqual(next, state))
+      if (frame === null) {
+        if (isObserver && !isIdle) throw observerError(operation, this.#spec)
+        if (!isIdle || entry.status === satisfied) continue
+        entry.status = satisfied
+        this.#trail.push(entry)
+        continue
+      }
+      if (isIdle) {
+        if (entry.to < 0 || entry.status === satisfied) continue
         entry.kind.mayBeIdle = true
       } else {
         // A frozen state exposes a specification that modifies it.
@@ -447,7 +455,7 @@ export class FirstSearch {
       entry.formerStatus = entry.status
       entry.status = placed
       this.#trail.push(entry)
-      if (isCrashed) {
+      if (entry.to < 0) {
         entry.use = { entry, rest: this.#used }
         this.#used = entry.use
       }
@@ -456,16 +464,9 @@ export class FirstSearch {
     return false
   }
 
-  #call(state: Value, { operation, argument }: Entry): readonly Outcome[] {
-    this.#steps++
-    this.#credit -= 1 + ((this.#stateBytes / bytesPerStep) | 0)
-    const outcomes = listOutcomes(state, operation, this.#spec, argument)
-    return typeof outcomes === 'string' ? [] : outcomes
-  }
-
   #hashConfiguration(): number {
     let hash = mixHash(this.#at, hashValue(this.#state))
-    for (const { status } of this.#pending) hash = mixHash(hash, status === placed ? 1 : 2)
+    for (let i = 0; i < this.#pending.length; i++) hash = mixHash(hash, (this.#pending[i] as Entry).status === placed ? 1 : 2)
     // A small integer is not allocated.
     return hash >> 2
   }
@@ -519,6 +520,7 @@ export class FirstSearch {
     if (this.#steps >= this.#nextSample) {
       this.#nextSample = this.#steps + stepsPerSample
       this.#stateBytes = estimateBytes(keyOf(this.#state))
+      this.#stepCost = 1 + Math.floor(this.#stateBytes / bytesPerStep)
     }
     const keptBytes = this.#stateBytes < minEvictedBytes ? this.#stateBytes : this.#stateBytes / framesPerCheckpoint
     this.hasGivenUp ||= this.#frames.length * (bytesPerRecord + keptBytes) > this.#budget.bytes / 2
@@ -541,21 +543,19 @@ export class FirstSearch {
 
   /** Repeats a refutation, and returns the states in which the operations that return before each position have just been linearized. */
   #collectStates(positions: readonly number[]): ReadonlyMap<number, readonly Value[]> {
-    const watched = positions.map((position) => {
-      const passedIn = new Map<string, Value>()
-      ;(this.#returns.findLast(({ operation }) => operation.return < position) as Entry).passedIn = passedIn
-      return { position, passedIn }
-    })
-    if (positions.length === 0 || this.run(Number.MAX_SAFE_INTEGER) === null) return new Map()
-    const complete = watched.filter(({ passedIn }) => passedIn.size <= maxReportedStates)
-    return new Map(complete.map(({ position, passedIn }) => [position, [...passedIn.values()]]))
+    const lastReturns = positions.map((position) => this.#returns.findLastIndex(({ operation }) => operation.return < position))
+    const passed = new Map(lastReturns.map((at) => [at, new Map<string, Value>()]))
+    this.#onPass = (at, state): void => {
+      if (passed.get(at)?.set(keyOf(state), state).size === maxReportedStates + 1) passed.delete(at)
+    }
+    const found = new Map<number, readonly Value[]>()
+    if (positions.length === 0 || this.run(Number.MAX_SAFE_INTEGER) === null) return found
+    for (const [i, position] of positions.entries()) {
+      const states = passed.get(lastReturns[i] as number)
+      if (states !== undefined) found.set(position, [...states.values()])
+    }
+    return found
   }
-}
-
-function insertByReturn(pending: Entry[], added: Entry): void {
-  let i = pending.length
-  for (; i > 0 && (pending[i - 1] as Entry).operation.return < added.operation.return; i--) pending[i] = pending[i - 1] as Entry
-  pending[i] = added
 }
 
 function coversStatuses(statuses: readonly number[], pending: readonly Entry[]): boolean {
@@ -573,10 +573,8 @@ function areAllUsed(list: UsedList | null): boolean {
   return true
 }
 
-/** Returns the operations of a trail in order, each at its last occurrence. */
+/** Returns the operations of a trail in order, each at its last occurrence. It overwrites `testedIn`, so the search must have ended. */
 function listOrder(trail: readonly Entry[]): Operation[] {
-  for (let i = 0; i < trail.length; i++) (trail[i] as Entry).position = i
-  const order: Operation[] = []
-  for (let i = 0; i < trail.length; i++) if ((trail[i] as Entry).position === i) order.push((trail[i] as Entry).operation)
-  return order
+  for (let i = 0; i < trail.length; i++) (trail[i] as Entry).testedIn = i
+  return trail.filter((entry, i) => entry.testedIn === i).map((entry) => entry.operation)
 }

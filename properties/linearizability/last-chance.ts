@@ -4,7 +4,7 @@
  */
 import type { Value } from '../../core/value.ts'
 import type { Operation, Spec } from '../spec.ts'
-import { acceptsOutcome, isObserving, listOutcomes } from './machine.ts'
+import { isObserving } from './machine.ts'
 import { areEqual } from './plain-values.ts'
 import type { Refutation } from './result.ts'
 import { applyOperation } from './witness.ts'
@@ -15,28 +15,34 @@ export interface LastChance {
   readonly opening: Operation | undefined
   /** The update after which the operation was never legal again. */
   readonly closing: Operation | undefined
+  /**
+   * An operation that shows that `closing` took effect before the failing call: itself if it had returned by then, or else a later one that
+   * had, and that was illegal before it.
+   */
+  readonly proof: Operation | undefined
   /** The last update of all, which produced the state in which the operation was due. */
   readonly last: Operation | undefined
 }
 
 export function findLastChance({ failing, longest }: Pick<Refutation, 'failing' | 'longest'>, spec: Spec, initial: Value): LastChance {
-  const isLegalIn = (state: Value): boolean => {
-    const outcomes = listOutcomes(state, failing, spec)
-    return typeof outcomes !== 'string' && outcomes.some((outcome) => acceptsOutcome(outcome, failing, spec))
-  }
-  let [opening, closing, last]: (Operation | undefined)[] = []
+  const isLegal = (operation: Operation, states: readonly Value[]): boolean => applyOperation(states, operation, spec).length > 0
+  let [opening, closing, proof, last]: (Operation | undefined)[] = []
   let states: readonly Value[] = [initial]
-  let wasLegal = isLegalIn(initial)
+  let wasLegal = isLegal(failing, states)
+  /** The last states in which the failing operation was legal. */
+  let legalStates = states
   for (const operation of longest) {
-    if (isObserving(operation, spec)) continue
     const before = states
-    states = applyOperation(before, operation, spec)
-    if (areEqual(states, before)) continue
-    last = operation
-    const isLegal = states.some(isLegalIn)
-    if (isLegal && !wasLegal) opening = operation
-    if (isLegal || wasLegal) closing = isLegal ? undefined : operation
-    wasLegal = isLegal
+    states = isObserving(operation, spec) ? before : applyOperation(before, operation, spec)
+    if (!areEqual(states, before)) {
+      last = operation
+      if (isLegal(failing, states)) {
+        if (!wasLegal) opening = operation
+        ;[closing, proof, legalStates, wasLegal] = [undefined, undefined, states, true]
+      } else if (wasLegal) [closing, wasLegal] = [operation, false]
+    }
+    if (closing === undefined || proof !== undefined || operation.return > failing.call) continue
+    if (operation === closing || !isLegal(operation, legalStates)) proof = operation
   }
-  return { opening, closing, last }
+  return { opening, closing, proof, last }
 }

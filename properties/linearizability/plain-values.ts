@@ -48,8 +48,8 @@ function isPlainData(value: unknown, depth: number, freezes: boolean): boolean {
       if (!(typeof member === 'number' ? Number.isFinite(member) : isPlainData(member, depth + 1, freezes))) return false
     }
   } else {
-    if (!isPlainContainer(value) || Object.getOwnPropertySymbols(value).length > 0) return false
-    for (const name in value) if (!isPlainData((value as Record<string, unknown>)[name], depth + 1, freezes)) return false
+    if (!isPlainObject(value)) return false
+    for (const name in value) if (!isPlainData(value[name], depth + 1, freezes)) return false
   }
   if (freezes) Object.freeze(value)
   return true
@@ -62,18 +62,23 @@ export function areEqual(a: unknown, b: unknown): boolean {
   if (Array.isArray(a) && Array.isArray(b)) {
     if (a.length !== b.length) return false
     // Logs differ near their ends.
-    for (let i = a.length - 1; i >= 0; i--) if (!areEqual(a[i], b[i])) return false
+    for (let i = a.length - 1; i >= 0; i--) if (a[i] !== b[i] && !areEqual(a[i], b[i])) return false
     return true
   }
-  if (Array.isArray(a) || Array.isArray(b) || !isPlainContainer(a) || !isPlainContainer(b)) return keyOf(a) === keyOf(b)
-  const [first, second] = [a as Record<string, unknown>, b as Record<string, unknown>]
-  const names = Object.keys(first)
-  for (const name of names) {
+  if (!isPlainObject(a) || !isPlainObject(b)) return keyOf(a) === keyOf(b)
+  let surplus = 0
+  for (const name in a) {
     // A member that is undefined is an error in the specification, which `equal` reports.
-    if (first[name] === undefined) return equal(a, b)
-    if (!Object.hasOwn(second, name) || !areEqual(first[name], second[name])) return false
+    if (a[name] === undefined) return equal(a, b)
+    if (a[name] !== b[name] && (!Object.hasOwn(b, name) || !areEqual(a[name], b[name]))) return false
+    surplus++
   }
-  return names.length === Object.keys(second).length
+  for (const _ in b) surplus--
+  return surplus === 0
+}
+
+function isPlainObject(value: object): value is Readonly<Record<string, unknown>> {
+  return value.constructor === Object || (!Array.isArray(value) && isPlainContainer(value))
 }
 
 /** Returns a hash that ignores the order of an object's members, and is the same for a number and the equal bigint. */
