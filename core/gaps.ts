@@ -297,7 +297,7 @@ const kinds = {
   },
   'unordered-calls': {
     of: 'Histories',
-    when: 'all calls of a file have one timestamp, or only an `index` orders the calls of a file that is streamed',
+    when: 'all calls of a file have one timestamp, merged files do not state when their recorders started, or only an `index` orders the calls of a file that is streamed',
     remedy: 'Record the times with a finer clock.',
   },
   'unclear-meaning': {

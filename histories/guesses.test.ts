@@ -152,6 +152,8 @@ describe('an unknown field', () => {
     )
     expect([verdictOf(stale), warningsOf(stale)]).toEqual(['violated', ['The fields "host", "id" were ignored.']])
     expect(readText(stale).warnings).toEqual(['The fields "host", "id" were ignored.'])
+    const hosts = (host: string): string => `host,client,op,value,start,end\na,1,write,1,0,1\na,1,write,2,6,7\n${host},2,read,2,3,4\n`
+    expect(['a', 'b'].map((host) => warningsOf(hosts(host)).join().includes('Clock skew'))).toEqual([false, true])
     expect(verifyTransactionsFile(save(events(['txn', [['w', 'x', 1]], { zone: 1 }]))).warnings).toEqual(['The field "zone" was ignored.'])
     expect(verifyWorkloadFile(save(events(['read', null, { value: 0, zone: 1 }]))).warnings).toEqual(['The field "zone" was ignored.'])
   })

@@ -498,4 +498,22 @@ describe('the first hint for a table', () => {
     const text = csv('command,arg,reply', 'INCRBY,5,5', 'DECR,,4', 'INCR,,5', 'GET,,6')
     expect(verdictOf(text)).toBe('violated')
   })
+
+  it.each([
+    ['totals', ['incr,1', 'incr,2', 'incr,3', 'get,3'], 'holds'],
+    ['totals with a stale read', ['incr,1', 'incr,2', 'incr,3', 'get,2'], 'violated'],
+    ['totals with a lost update', ['incr,1', 'incr,2', 'incr,2', 'incr,3', 'get,3'], 'violated'],
+    ['amounts', ['incr,1', 'incr,2', 'incr,3', 'get,6'], 'holds'],
+    ['amounts with a lost update', ['incr,1', 'incr,2', 'incr,3', 'get,5'], 'violated'],
+    ['equal amounts', ['incr,1', 'get,1', 'incr,1', 'incr,1', 'get,3'], 'holds'],
+  ])('is not needed for a column of %s', (_, rows, verdict) => {
+    expect(verdictOf(csv('op,value', ...rows))).toBe(verdict)
+  })
+
+  it('is not needed for conditional insertions and removals', () => {
+    const rows = ['putIfAbsent,x,a,true', 'putIfAbsent,x,b,false', 'getAndDelete,x,a,true']
+    expect(verdictOf(csv('op,key,value,ok', ...rows))).toBe('holds')
+    expect(verdictOf(csv('op,key,value,ok', ...rows, 'getAndDelete,x,a,true'))).toBe('violated')
+    expect(verdictOf(csv('op,key,input,output', 'putIfAbsent,x,a,true', 'putIfAbsent,x,b,true', 'get,x,,a'))).toBe('violated')
+  })
 })

@@ -4,7 +4,7 @@
  */
 import { equal, isList, showValue } from '../../core/value.ts'
 import type { Completion, HistoryError, HistoryEvent, Value } from '../../properties/index.ts'
-import type { CallSummary } from '../../properties/review/calls.ts'
+import { type CallSummary, mayBeAnswer } from '../../properties/review/calls.ts'
 import { formatMapOption } from '../formats/field-map.ts'
 import type { Field } from '../formats/field-names.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
@@ -75,6 +75,7 @@ export class ClientEvents {
   readonly #names = new Map<string, string>()
   readonly #errors = new Map<string, { readonly f: string; readonly error: string; count: number }>()
   #finished = 0
+  #answered = 0
   #evictAt = evictionThreshold
   #index = 0
   /** Whether events have a process; undefined before the first event. */
@@ -198,6 +199,7 @@ export class ClientEvents {
     if (outcome.observed !== undefined) event.observed = outcome.observed
     if (raw.final === true) event.final = true
     if (error !== undefined) event.error = error
+    if (mayBeAnswer(event)) this.#answered++
     return event
   }
 
@@ -220,7 +222,12 @@ export class ClientEvents {
 
   /** The errors and the numbers of the calls so far. */
   get calls(): Pick<CallSummary, 'errors'> & NonNullable<CallSummary['recorded']> {
-    return { errors: [...this.#errors.values()], finished: this.#finished, pending: this.#index - 2 * this.#finished }
+    return {
+      errors: [...this.#errors.values()],
+      finished: this.#finished,
+      answered: this.#answered,
+      pending: this.#index - 2 * this.#finished,
+    }
   }
 
   #annotate(raw: RawEvent, process: number | string, time: number | undefined): null {

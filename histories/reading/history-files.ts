@@ -175,11 +175,11 @@ export function openHistoryFiles(
 
 function sumCalls(opens: readonly OpenFile[]): CallSummary {
   const calls = opens.map(({ clients }) => clients.calls)
-  const sum = (name: 'finished' | 'pending'): number => calls.reduce((total, one) => total + one[name], 0)
+  const sum = (name: 'finished' | 'pending' | 'answered'): number => calls.reduce((total, one) => total + one[name], 0)
   const isRecorded = opens.every(({ header }) => header?.origin !== undefined)
   return {
     errors: calls.flatMap(({ errors }) => errors),
-    ...(isRecorded && { recorded: { finished: sum('finished'), pending: sum('pending') } }),
+    ...(isRecorded && { recorded: { finished: sum('finished'), pending: sum('pending'), answered: sum('answered') } }),
   }
 }
 

@@ -38,7 +38,8 @@ export interface RecorderOptions {
   /**
    * Classifies an error: `fail` if the operation certainly had no effect, otherwise `info`. The default, `info`, is always safe, since a
    * connection may break after the request was sent. If a custom specification defines refusals of the operation, it checks a `fail` as one,
-   * unless the error is about the connection or a timeout. Return `unsent` for any other failure that says nothing about the object.
+   * unless the error is about the connection, a timeout or a mistake such as an undefined function. Return `unsent` for any other failure
+   * that says nothing about the object.
    */
   readonly errors?: (error: unknown, call: RecordedCall) => 'fail' | 'unsent' | 'info'
 }
@@ -150,7 +151,7 @@ export function recorder(options: RecorderOptions = {}): Recorder {
           const outcome: unknown = classifyError(error, call, options)
           const hasFailed = outcome === 'fail' || outcome === 'unsent'
           const text = describeError(error)
-          const isUnsent = hasFailed && (outcome === 'unsent' || isConnectionError(text))
+          const isUnsent = hasFailed && (outcome === 'unsent' || isUnrelatedError(text))
           complete(process, hasFailed ? 'fail' : 'info', call, call.input, { error: text, ...(isUnsent && { observed: false }) })
           if (hasFailed || outcome === 'info') throw error
           throw new HistoryError(
@@ -198,7 +199,12 @@ export function describeError(error: unknown): string {
   return error instanceof Error && !text.startsWith(error.name) ? `${error.name}: ${text}` : text
 }
 
-function isConnectionError(text: string): boolean {
+/** Matches the errors that the runtime raises for a mistake in the test's own code, and that of `fetch` for any broken connection. */
+const runtimeError = /^ReferenceError|^TypeError: (?:Cannot (?:read|set|destructure) |fetch failed|.* is not (?:a function|iterable))/
+
+/** Whether the error is about the connection or the test, so that it cannot be the system's answer. */
+export function isUnrelatedError(text: string): boolean {
+  if (runtimeError.test(text)) return true
   const signal = classifyText(text)
   return signal === 'unavailable' || (signal === 'timeout' && /time|conn/i.test(text))
 }

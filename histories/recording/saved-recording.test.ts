@@ -6,6 +6,7 @@ import { casRegister, register, verify } from '../../properties/index.ts'
 import { showConsistency } from '../drawing/show-history.ts'
 import { readHistoryFile } from '../reading/read.ts'
 import { checkRecordedConsistency } from '../verdicts/consistency.ts'
+import { checkRecordedIsolation } from '../verdicts/isolation.ts'
 import { type FileVerdict, verifyFile } from '../verdicts/verify-file.ts'
 import { verifyTransactionsFile } from '../verdicts/verify-transactions.ts'
 import { verifyWorkloadFile } from '../verdicts/verify-workload.ts'
@@ -131,6 +132,27 @@ describe.each(['jepsen-edn', 'jepsen-json', 'counterpoint'] as const)('a recordi
     const explained = expect.objectContaining({ cause: expect.stringContaining('"Error: closed"') })
     expect(verifyTransactionsFile(save(transactions), { model: 'rw-register' }).gaps).toContainEqual(explained)
     expect(verifyWorkloadFile(save(counter), { model: 'counter' }).gaps).toContainEqual(explained)
+  })
+
+  it('does not take a mistake in the test for a refusal or a rollback', async () => {
+    const [record, transactions] = [recorder({ errors: () => 'fail' }), transactionRecorder({ isAbort: () => true })]
+    const mistake = (): Promise<never> => Promise.reject(new TypeError('db.insert is not a function'))
+    await record.client().call('put', 1, ignore)
+    await record.client().call('get', null, () => 1)
+    await transactions.run(0, (t) => t.write('x', 1))
+    await transactions.run(0, (t) => t.read('x', 1))
+    for (let i = 0; i < 10; i++) await record.client().call('put-if-absent', 2, mistake).catch(ignore)
+    for (let i = 0; i < 30; i++) await transactions.run(0, mistake).catch(ignore)
+    expect(summarize(verifyFile(save(record)))).toEqual(['unknown', 'never-answered:put-if-absent'])
+    const { gaps } = checkRecordedIsolation(transactions, 'serializable').caveats
+    expect([gaps, verifyTransactionsFile(save(transactions)).gaps]).toMatchObject([[{ name: 'mostly-unanswered' }], gaps])
+  })
+
+  it('is unknown if no transaction reads a key that was written', async () => {
+    const record = transactionRecorder()
+    for (let i = 0; i < 20; i++) await record.run(0, (t) => t.write(i, t.read(`key ${i}`, null) ?? 1))
+    const { gaps } = checkRecordedIsolation(record, 'serializable').caveats
+    expect([gaps, verifyTransactionsFile(save(record)).gaps]).toMatchObject([[{ name: 'unread-updates' }], gaps])
   })
 
   it('is unknown if most calls were still pending', async () => {

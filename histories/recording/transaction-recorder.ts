@@ -18,7 +18,7 @@ import type { WrittenFormat } from '../formats/write.ts'
 import { ProcessNames } from '../reading/process-names.ts'
 import { ClientProcesses } from './client-processes.ts'
 import { plainCopy } from './plain-copy.ts'
-import { createFault, describeError } from './recorder.ts'
+import { createFault, describeError, isUnrelatedError } from './recorder.ts'
 import { startClock } from './recorder-clock.ts'
 import { saveCheckedHistory } from './save-history.ts'
 import { resolveTimeout, runOperation, TimeoutError } from './timeouts.ts'
@@ -225,6 +225,7 @@ function eventOf({ attempt: { process, clientProcess, steps, error }, type, time
     value,
     time,
     ...((type === 'fail' || type === 'info') && error !== undefined && { error }),
+    ...(type === 'fail' && error !== undefined && isUnrelatedError(error) && { observed: false }),
   }
 }
 

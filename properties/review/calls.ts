@@ -3,7 +3,7 @@ import { type Caveats, type MergedCaveats, mergeCaveats } from '../../core/cavea
 import { createGap, formatGapName, type Gap, getGapKind } from '../../core/gaps.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import { visible } from '../../core/text/text.ts'
-import type { EventList } from '../history.ts'
+import type { EventList, HistoryEvent } from '../history.ts'
 import { getRecording } from '../recording.ts'
 
 /** The number of calls from which a proportion is taken for a mistake. A short generated history may have any by chance. */
@@ -72,24 +72,31 @@ interface CallError {
 /** The facts about the calls of a history that are lost when its events become operations. */
 export interface CallSummary {
   readonly errors: readonly CallError[]
-  /** The numbers of calls with and without a completion, if a recorder has made the history. */
-  readonly recorded?: { readonly finished: number; readonly pending: number } | undefined
+  /** The numbers of calls with a completion, without one, and with an answer, if a recorder has made the history. */
+  readonly recorded?: { readonly finished: number; readonly pending: number; readonly answered: number } | undefined
 }
 
 export function summarizeCalls(events: EventList): CallSummary {
   if (getRecording(events) === undefined) return { errors: events }
   const finished = events.filter(({ type }) => type !== 'invoke').length
-  return { errors: events, recorded: { finished, pending: events.length - 2 * finished } }
+  return { errors: events, recorded: { finished, pending: events.length - 2 * finished, answered: events.filter(mayBeAnswer).length } }
 }
 
-/** Adds the caveats about pending calls, and the commonest error to each gap that is about calls without an answer. */
+/** Whether the event is a result, or a failure that may have come from the system. */
+export function mayBeAnswer({ type, observed }: Pick<HistoryEvent, 'type' | 'observed'>): boolean {
+  return type === 'ok' || (type === 'fail' && observed !== false)
+}
+
+/** Adds the caveats about a recorder's calls, and the commonest error to each gap that is about calls without an answer. */
 export function completeCaveats(parts: readonly Caveats[], { errors, recorded }: CallSummary): MergedCaveats {
-  const { gaps, untested, warnings } = mergeCaveats([...parts, reviewPendingCalls(recorded)])
+  const isKnown = recorded === undefined || parts.some(({ gaps }) => gaps?.some(({ name }) => name === 'mostly-unanswered'))
+  const answers = isKnown ? {} : reviewAnswers(recorded.finished, recorded.answered)
+  const { gaps, untested, warnings } = mergeCaveats([...parts, answers, reviewPendingCalls(recorded)])
   return { gaps: gaps.map((gap) => explainByErrors(gap, errors)), untested, warnings }
 }
 
 /** Reviews the calls of a recorder that have not returned, which usually means that an `await` is missing. */
-function reviewPendingCalls({ finished, pending }: CallSummary['recorded'] = { finished: 0, pending: 0 }): Caveats {
+function reviewPendingCalls({ finished, pending }: CallSummary['recorded'] = { finished: 0, pending: 0, answered: 0 }): Caveats {
   if (pending === 0) return {}
   const cause = `The results of ${plural(pending, 'pending call')} were not checked.`
   if (pending <= finished) return { untested: [`${cause} Is an await missing?`] }

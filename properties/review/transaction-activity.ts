@@ -1,4 +1,6 @@
 /** Finds out whether any read and any update has succeeded in a history of transactions. */
+import { createGap } from '../../core/gaps.ts'
+import { keyOf } from '../../core/value.ts'
 import {
   aborted,
   committed,
@@ -8,6 +10,7 @@ import {
   unknownOutcome,
   unknownVersion,
 } from '../isolation/table/transaction-table.ts'
+import { manyCalls } from './calls.ts'
 import type { Revision } from './rule.ts'
 import { type Activity, decideVacuity } from './vacuity.ts'
 
@@ -38,6 +41,39 @@ export function reviewTransactionActivity(table: TransactionTable): Revision {
   }
   const write = initializer === undefined ? 'a write' : 'a write, apart from the initial rows'
   return decideVacuity(toActivity(hasRead, hasTriedRead, 'the result of a read'), toActivity(hasUpdated, hasTriedUpdate, write))
+}
+
+/** Finds the gap of a history in which no read could have seen a write. A scan may see any key. */
+export function reviewUnreadWrites({
+  count,
+  recorded = count,
+  status,
+  stepsFrom,
+  kind,
+  key,
+  keys,
+  scans = [],
+}: TransactionTable): Revision {
+  if (scans.length > 0) return undefined
+  const [read, written] = [new Set<number>(), new Set<number>()]
+  let [reads, writes] = [0, 0]
+  for (let t = 0; t < recorded; t++) {
+    if (status[t] === aborted) continue
+    for (let step = stepsFrom[t] as number; step < (stepsFrom[t + 1] as number); step++) {
+      const isRead = kind[step] === readStep || kind[step] === readListStep
+      if ((isRead ? written : read).has(key[step] as number)) return undefined
+      ;(isRead ? read : written).add(key[step] as number)
+      if (isRead) reads++
+      else writes++
+    }
+  }
+  if (writes < manyCalls || (reads > 0 && reads < manyCalls)) return undefined
+  const showFirst = ([first = 0]: Set<number>): string => keyOf(keys[first] ?? null)
+  const cause =
+    reads === 0
+      ? 'The history only writes.'
+      : `No key is both read and updated. The first read is of ${showFirst(read)}, and the first update of ${showFirst(written)}.`
+  return { standalone: { gaps: [createGap('unread-updates', { cause })] } }
 }
 
 function readsIndeterminateWrite(

@@ -11,7 +11,7 @@ import type { IsolationResult, LevelResult } from '../isolation/result.ts'
 import { type TransactionTable, unknownOutcome, writeStep } from '../isolation/table/transaction-table.ts'
 import { reviewAnswers } from './calls.ts'
 import { applyRules, type Review, type ReviewRule, type Revision } from './rule.ts'
-import { reviewTransactionActivity } from './transaction-activity.ts'
+import { reviewTransactionActivity, reviewUnreadWrites } from './transaction-activity.ts'
 
 type VersionOrder = Pick<InferOptions, 'versions'>
 
@@ -34,6 +34,7 @@ const rules: readonly ReviewRule<IsolationResult, TransactionContext>[] = [
   requireTimes,
   reviewExistingRows,
   (result, { table }) => (isViolated(result) ? undefined : reviewTransactionActivity(table)),
+  (result, { table }) => (isViolated(result) ? undefined : reviewUnreadWrites(table)),
   (result, { table: { count, recorded = count, status } }) => {
     const answered = status.subarray(0, recorded).filter((one) => one !== unknownOutcome).length
     return isViolated(result) ? undefined : { standalone: reviewAnswers(recorded, answered) }
@@ -97,11 +98,14 @@ function explainDefaultLevel({ weakest }: IsolationResult, { options, recheck }:
   if (options.levels !== undefined || weakest.length === 0) return undefined
   const strongest = recheck?.(isolationLevels, options.versions === undefined ? {} : { versions: options.versions }).strongest
   if (strongest?.length === 0) return undefined
+  // Several levels can be the strongest, and databases usually promise one of these.
+  const usual = (['serializable', 'snapshot-isolation'] as const).flatMap((named) => strongest?.find((one) => implies(one, named)) ?? [])
+  const suggested = usual[0] ?? strongest?.[0]
   const advice =
     strongest === undefined
       ? 'If the database promises less, choose a weaker one; --level all lists those that hold'
       : `The strongest that ${strongest.length === 1 ? 'holds is' : 'hold are'} ${joinWithAnd(strongest)}. If the database promises no more, ` +
-        `add --level ${strongest[0]} (levels: ['${strongest[0]}'])`
+        `add --level ${suggested} (levels: ['${suggested}'])`
   return { warnings: [`${weakest[0]} is the default level. ${advice}.`] }
 }
 

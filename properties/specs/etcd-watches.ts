@@ -233,7 +233,7 @@ function findOmission(watch: Watch, { acknowledged, indeterminate, sightings, ab
     return events[firstWhere(0, events.length, (i) => (events[i] as Change).mod_revision > revision) - 1]
   }
   const dropped = (change: string, by: Operation): Finding => [
-    `dropped an event: it reached revision ${horizon} without ${change}, which ${operationName(by)} shows`,
+    `dropped an event: it reached revision ${horizon} without ${change}, although ${operationName(by)} shows that change`,
     by,
   ]
   for (const [revision, seen] of sightings)

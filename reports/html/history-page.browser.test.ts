@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { check, type Trace } from '../../checker/index.ts'
 import { verifyFile } from '../../histories/verdicts/verify-file.ts'
 import { singleCopyRegister } from '../../models/registers/single-copy.ts'
+import type { Operation } from '../../properties/index.ts'
 import { replay } from '../../traces/document/replay.ts'
 import type { ReportDocument } from './document.ts'
 import { reportHtml } from './report.ts'
@@ -42,6 +43,20 @@ describe.skipIf(browserProgram === null)(`the view of a history${browserProgram 
       expect(await details(page).textContent()).toContain('client 0')
       await details(page).getByRole('button', { name: 'step 4' }).click()
       await expect.poll(() => page.getByRole('heading', { name: /^After step/ }).textContent()).toContain('After step 4')
+    })
+  })
+
+  it('draws each fault between its neighbouring events, as text', async () => {
+    const found = verifyFile(resolve(import.meta.dirname, '../../examples/stale-read.edn'))
+    const read = found.operations?.at(-1) as Operation
+    const faults = [{ index: read.call, f: 'kill', value: '<b>' }]
+    const operations = (found.operations ?? []).map((one) => (one === read ? { ...one, node: 'n2' } : one))
+    await opened(verdictReport({ ...found, faults, operations }, 'counterpoint verify'), async (page) => {
+      await expect.poll(() => page.locator('.fault title').allTextContents()).toEqual(['kill "<b>"'])
+      expect(await page.locator('.label.failing').textContent()).toBe('✗ read → 1 @n2')
+      const [line, bar] = [await page.locator('.fault line').boundingBox(), await page.locator('.failing rect').boundingBox()]
+      expect((bar?.x ?? 0) - (line?.x ?? 0)).toSatisfy((gap: number) => gap > 0 && gap < 20)
+      expect(await accessibilityViolations(page)).toEqual([])
     })
   })
 
