@@ -81,7 +81,7 @@ function createEvent({ table, layout }: RowContext, { row, f, key }: RowCall, ot
   for (const path of layout.others) {
     const cell = table.read(row, path)
     if (isBlank(cell)) continue
-    if (path === 'node' && typeof cell !== 'object') event.node = String(cell)
+    if (/^node$/i.test(path) && typeof cell !== 'object') event.node = String(cell)
     else {
       event.others ??= new Map()
       event.others.set(path, table.isUntyped ? parseCanonicalNumber(cell as string) : cell)
