@@ -564,8 +564,8 @@ describe('invalid input', () => {
 })
 
 describe('warnings', () => {
-  file('extra.edn', '{:process 0, :type :invoke, :f :write, :value 1, :node "a"}\n{:process 0, :type :ok, :f :write, :value 1}\n')
-  const ignored = 'The field "node" was ignored.'
+  file('extra.edn', '{:process 0, :type :invoke, :f :write, :value 1, :zone "a"}\n{:process 0, :type :ok, :f :write, :value 1}\n')
+  const ignored = 'The field "zone" was ignored.'
 
   it('are printed, and listed in JSON, for one file and for several', async () => {
     expect((await verify('extra.edn')).stdout).toContain(`warning: ${ignored}\n`)
@@ -575,7 +575,7 @@ describe('warnings', () => {
   })
 
   it('are shown in the HTML report', async () => {
-    expect((await verify('extra.edn', '--html', '-')).stdout).toMatch(/The field \S+node\S+ was ignored/)
+    expect((await verify('extra.edn', '--html', '-')).stdout).toMatch(/The field \S+zone\S+ was ignored/)
   })
 
   it('name flags that have no effect', async () => {
