@@ -13,7 +13,7 @@ import { type ConsistencyResult, keyOf, type Operation, type Spec, showValue, ty
 import { splitByObject } from '../../properties/linearizability/linearizable.ts'
 import { possibleResults } from '../../properties/linearizability/possible-results.ts'
 import { describeInvocation, describeOutcome } from '../../properties/linearizability/procedures/wording.ts'
-import { operationText } from '../../properties/operation-text.ts'
+import { operationText, processName } from '../../properties/operation-text.ts'
 import { assignObjects, reportedKeyOf } from '../../properties/partition.ts'
 import type { DrawnFault, DrawnOperation, HistoryObject, HistoryView, OperationOrder, Tone } from './document.ts'
 import { buildOrderEntries } from './order-entries.ts'
@@ -96,9 +96,12 @@ function sentenceOf({ decision, objects }: ConsistencyResult): string {
 const headlineMax = 90
 
 /** Returns a headline such as `the read by process 3 returned 1, when only 3 was possible`, or null to use the oracle's sentence. */
-function violationHeadline({ level, decision }: ConsistencyResult, { access }: Spec, results: HistoryObject['results']): string | null {
+function violationHeadline({ level, decision }: ConsistencyResult, spec: Spec, results: HistoryObject['results']): string | null {
+  const { access, compareWatches } = spec
   if (level !== 'linearizable' || decision.verdict !== 'violated' || decision.failing === null) return null
   const { failing, sentence } = decision
+  if (compareWatches !== undefined && failing.f === 'watch')
+    return visible(`the watch by ${processName(failing.process)} contradicts the revisions`)
   if (results === null || results.possible.length === 0)
     return sentence.length <= headlineMax ? null : visible(`no order explains that the ${describeOutcome(failing, nullResultText(access))}`)
   const { got, possible } = results
