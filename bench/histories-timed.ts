@@ -1,13 +1,13 @@
 /** Child script: checks one history with timeouts, and prints its `PeerFigures` as JSON. Reading the file is not timed. */
 import { cpuUsage, resourceUsage } from 'node:process'
-import { defineSpec, operationsOf, readHistoryFile, type Spec, specs, type Value, verifyOperations } from 'counterpoint/histories'
-import { loadCustomDefinition } from './histories-custom.ts'
+import { operationsOf, readHistoryFile, type Spec, specs, type Value, verifyOperations } from 'counterpoint/histories'
 import type { PeerFigures } from './histories-peer.ts'
 import type { HistoryFamily } from './timeout-histories.ts'
 
 const objects: Readonly<Record<HistoryFamily, { readonly spec: string; readonly initial?: Value }>> = {
   reg: { spec: 'register' },
   cas: { spec: 'cas-register' },
+  outage: { spec: 'cas-register' },
   kv: { spec: 'key-value', initial: '' },
   queue: { spec: 'queue' },
   counter: { spec: 'counter' },
@@ -15,9 +15,9 @@ const objects: Readonly<Record<HistoryFamily, { readonly spec: string; readonly 
   ver: { spec: 'versioned-key-value', initial: [0, 0] },
 }
 
-const [family = '', file = '', limit, customFile] = process.argv.slice(2)
-const { spec: name, ...start } = customFile ? { spec: family } : objects[family as HistoryFamily]
-const spec = (customFile ? defineSpec(await loadCustomDefinition(customFile, family)) : specs.get(name)) as Spec
+const [family = '', file = '', limit] = process.argv.slice(2)
+const { spec: name, ...start } = objects[family as HistoryFamily]
+const spec = specs.get(name) as Spec
 const { history, reading } = readHistoryFile(file)
 const before = cpuUsage()
 const { verdict } = verifyOperations(operationsOf(history, spec, { ...reading, nil: 'value' }), spec, {

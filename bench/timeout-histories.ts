@@ -1,11 +1,12 @@
 /**
  * Generates histories with timeouts, in Jepsen's JSON format, by running clients against an atomic object. A timed-out operation takes
- * effect half of the time, and its client continues as a new process.
+ * effect half of the time, and its client continues as a new process. The family `outage` is a compare-and-set register as a recorder
+ * sees it: the results are booleans, and the timeouts come in bursts, from one of three servers at a time.
  */
 import type { Value } from 'counterpoint/properties'
 import { type Random, seeded } from '../core/random.ts'
 
-export type HistoryFamily = 'reg' | 'cas' | 'kv' | 'queue' | 'counter' | 'set' | 'ver'
+export type HistoryFamily = 'reg' | 'cas' | 'outage' | 'kv' | 'queue' | 'counter' | 'set' | 'ver'
 
 export interface TimeoutWorkload {
   readonly family: HistoryFamily
@@ -57,6 +58,10 @@ function register(random: Random, fresh: () => number, hasCas: boolean, isUnique
 const families: Readonly<Record<HistoryFamily, (random: Random, fresh: () => number, isUnique: boolean) => AtomicObject>> = {
   reg: (random, fresh, isUnique) => register(random, fresh, false, isUnique),
   cas: (random, fresh, isUnique) => register(random, fresh, true, isUnique),
+  outage: (random, fresh, isUnique) => {
+    const object = register(random, fresh, true, isUnique)
+    return { ...object, apply: (command) => (command[0] === 'cas' ? object.apply(command) !== undefined : object.apply(command)) }
+  },
   kv: (random, fresh) => {
     let text = ''
     return {
@@ -155,9 +160,14 @@ export function generateTimeoutHistory({ family, clients, operations, timeoutPer
     const result = object.apply(command) as Value
     log(clients, 'ok', command[0], reported ?? result)
   }
-  if (family === 'reg' || family === 'cas') runAlone(['write', 0])
+  if (family === 'reg' || family === 'cas' || family === 'outage') runAlone(['write', 0])
   const all = Array.from({ length: clients }, (_, process): Client => ({ process, pending: null }))
   let [started, finished, nextProcess] = [0, 0, clients + 1]
+  /** Returns the chance of a timeout. An outage takes the first 100 of every 500 calls, and a third of the clients. */
+  const percentFor = (client: Client): number => {
+    if (family !== 'outage') return timeoutPercent
+    return started % 500 < 100 && all.indexOf(client) % 3 === Math.floor(started / 500) % 3 ? 15 * timeoutPercent : 0
+  }
   while (finished < operations) {
     const client = all[random(clients)] as Client
     const { process, pending } = client
@@ -168,7 +178,7 @@ export function generateTimeoutHistory({ family, clients, operations, timeoutPer
         for (const command of commands) runAlone(command, command === commands.at(-1) ? result : undefined)
       }
       started++
-      client.pending = { command: object.nextCommand(), timesOut: random(100) < timeoutPercent }
+      client.pending = { command: object.nextCommand(), timesOut: random(100) < percentFor(client) }
       log(process, 'invoke', ...client.pending.command)
     } else if (pending.outcome === undefined)
       pending.outcome = { result: pending.timesOut && random(2) === 0 ? undefined : object.apply(pending.command) }

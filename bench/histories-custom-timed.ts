@@ -1,0 +1,24 @@
+/** Child script: verifies the histories of a file several times, and prints the `PassFigures` as JSON. Reading is not timed. */
+import { readFileSync } from 'node:fs'
+import { cpuUsage } from 'node:process'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import { type History, type Spec, verify } from 'counterpoint/histories'
+import { customSpecs } from './custom-histories.ts'
+import type { PassFigures } from './histories-peer.ts'
+
+const [family = '', file = '', passes] = process.argv.slice(2)
+const lines = readFileSync(file, 'utf8').trimEnd().split('\n')
+setFlagsFromString('--expose-gc')
+let verdicts: string[] = []
+const seconds = Array.from({ length: Number(passes) }, () => {
+  const histories = lines.map((line) => JSON.parse(line) as History)
+  // The garbage from reading the file would otherwise be collected during the checks.
+  runInNewContext('gc')()
+  const before = cpuUsage()
+  verdicts = histories.map((history) => verify(history, customSpecs[family] as Spec, { timeMs: 10_000 }).verdict)
+  const { user, system } = cpuUsage(before)
+  return (user + system) / 1e6
+})
+const figures: PassFigures = { verdicts, seconds }
+console.log(JSON.stringify(figures))
