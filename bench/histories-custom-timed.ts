@@ -16,7 +16,7 @@ const seconds = Array.from({ length: Number(passes) }, () => {
   // The garbage from reading the file would otherwise be collected during the checks.
   runInNewContext('gc')()
   const before = cpuUsage()
-  verdicts = histories.map((history) => verify(history, customSpecs[family] as Spec, { timeMs: 10_000 }).verdict)
+  verdicts = histories.map((history) => verify(history, customSpecs[family] as Spec).verdict)
   const { user, system } = cpuUsage(before)
   return (user + system) / 1e6
 })
