@@ -1,4 +1,5 @@
 /** The options that relate a cluster to a model, so that the model's traces can steer it. `checkCluster` only validates them. */
+import { types } from 'node:util'
 import { badOption } from '../core/errors.ts'
 import { suggest } from '../core/names.ts'
 import { functionRule, type OptionRule, stringRule, validateOptions } from '../core/options.ts'
@@ -12,13 +13,18 @@ export interface ClusterActionSpec {
   readonly node?: number | string | ((...args: Untyped[]) => number | string)
   /** Returns the call's argument. By default, that is the action's argument besides its process, if it has one. */
   readonly value?: (...args: Untyped[]) => unknown
+  /**
+   * A pattern for a statement, command or script. The node runs until a database has executed its next request that matches. Until such a
+   * step, matching requests wait. It excludes `do` and `value`.
+   */
+  readonly request?: RegExp
   /** The positive time that passes on all nodes, in milliseconds, or a function that returns it. It excludes the other members. */
   readonly waitMs?: number | ((...args: Untyped[]) => number)
 }
 
 /**
- * The counterpart of a model's action on the nodes: one of `calls`, a `timeout`, a `crash` that lasts until a `restart`, the passing of
- * time, or nothing if it is `null`.
+ * The counterpart of a model's action on the nodes: one of `calls`, a `timeout`, a `crash` that lasts until a `restart`, a request to a
+ * database, the passing of time, or nothing if it is `null`.
  */
 export type ClusterAction = string | ClusterActionSpec | null
 
@@ -52,6 +58,8 @@ export function isDuration(value: unknown): value is number {
   return Number.isFinite(value) && Number(value) > 0
 }
 
+const requestRule: OptionRule = { expected: 'a regular expression, such as /update job/i', fits: types.isRegExp }
+
 const waitRule: OptionRule = {
   expected: 'a positive number or a function that returns one',
   fits: (value) => isDuration(value) || functionRule.fits(value),
@@ -61,7 +69,12 @@ const waitRule: OptionRule = {
  * @param calls the names of the option `calls`
  * @throws UserError `bad-option`
  */
-export function validateModelOptions(context: string, { actions = {}, see }: ClusterModelOptions<never>, calls: readonly string[]): void {
+export function validateModelOptions(
+  context: string,
+  { actions = {}, see }: ClusterModelOptions<never>,
+  calls: readonly string[],
+  hasServer: boolean,
+): void {
   if (see !== undefined) {
     validateOptions(context, see, { real: functionRule, model: functionRule, message: functionRule }, badOption, 'see')
     if (see.real === undefined || see.model === undefined)
@@ -74,11 +87,24 @@ export function validateModelOptions(context: string, { actions = {}, see }: Clu
     if (typeof action !== 'string' && typeof action !== 'object')
       throw badOption(`${where} must be 'timeout', 'crash', 'restart', the name of a call, an object or null; put a function in calls`)
     const spec = typeof action === 'string' ? { do: action } : action
-    validateOptions(context, spec, { do: stringRule, node: nodeRule, value: functionRule, waitMs: waitRule }, badOption, `actions.${name}`)
-    const { do: operation = name, value, waitMs } = spec as ClusterActionSpec
+    validateOptions(
+      context,
+      spec,
+      { do: stringRule, node: nodeRule, value: functionRule, waitMs: waitRule, request: requestRule },
+      badOption,
+      `actions.${name}`,
+    )
+    const { do: operation = name, value, waitMs, request } = spec as ClusterActionSpec
     if (waitMs !== undefined) {
       const [other] = Object.entries(spec).find(([member, given]) => member !== 'waitMs' && given !== undefined) ?? []
       if (other !== undefined) throw badOption(`${where}: waitMs only lets time pass, on all nodes; remove ${other}`)
+      continue
+    }
+    if (request !== undefined) {
+      if (!hasServer)
+        throw badOption(`${where}: a request goes to a database, but no program is one; add db: { server: 'postgres' } to programs`)
+      if ((spec.do ?? value) !== undefined)
+        throw badOption(`${where}: a request takes only node; remove ${value === undefined ? 'do' : 'value'}`)
       continue
     }
     if (!operations.includes(operation)) {

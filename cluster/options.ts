@@ -264,7 +264,12 @@ export function validateClusterOptions(options: AnyClusterOptions): void {
   }
   if (options.breakAt !== undefined && options.replay === undefined)
     fail('breakAt needs the replay string of a failure; add that, or remove breakAt')
-  validateModelOptions('checkCluster', options, Object.keys(calls))
+  validateModelOptions(
+    'checkCluster',
+    options,
+    Object.keys(calls),
+    listRoles(options.programs ?? {}).some(({ isServer }) => isServer),
+  )
   validateConsistency(options, summarizeCalls(options))
 }
 

@@ -1,4 +1,5 @@
-/** Follows each tutorial in an empty project that has the build. Only the guide to locks needs a server. docs.test.ts compares their whole transcripts. */
+/** Follows each tutorial in an empty project that has the build. Only the workers and the guide to locks need a server. docs.test.ts compares their whole transcripts. */
+
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -6,13 +7,14 @@ import { dirname, join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { debugProcess } from '../cli/testing/debugger.ts'
 import { binary, createClockFlag, root } from '../cli/testing/process.ts'
+import { postgresSkipNote } from '../races/testing/postgres.ts'
 import { redisSkipNote, startTestRedis } from '../races/testing/redis.ts'
 import { applyDiffs, type CodeBlock, readCodeBlocks, replaceInFile, saveFiles } from './testing/code-blocks.ts'
 
 /** A reader's project, which starts with the files that the tutorial's code fences name. */
 class TutorialProject {
   readonly blocks: readonly CodeBlock[]
-  readonly #folder: string = createProject(['@electric-sql/pglite', 'fast-check', 'ioredis', 'tsx'])
+  readonly #folder: string = createProject(['@electric-sql/pglite', 'fast-check', 'ioredis', 'pg', 'tsx'])
 
   /** @param page the page's path in docs/ */
   constructor(page: string) {
@@ -84,6 +86,11 @@ function createProject(dependencies: readonly string[]): string {
     symlinkSync(name === 'counterpoint' ? root : join(root, 'node_modules', name), link)
   }
   return folder
+}
+
+/** Lists the rows of a tutorial's table of expressions and their values in the debugger. */
+function listVariables(page: string): RegExpExecArray[] {
+  return [...readFileSync(join(import.meta.dirname, 'tutorial', page), 'utf8').matchAll(/^\| `(.*)` \| `'?(.*?)'?` \|$/gm)]
 }
 
 function trimLines(text: string): string {
@@ -179,9 +186,7 @@ const tutorials: Readonly<Record<string, (project: TutorialProject) => Promise<v
     expect(project.runSection('Replay the counterexample', 1)).toContain('✗ reproduced')
 
     const command = project.readBlock('Stop at the bug').trim().split(' ').slice(1)
-    const variables = [
-      ...readFileSync(join(import.meta.dirname, 'tutorial/first-replay.md'), 'utf8').matchAll(/^\| `(.*)` \| `'?(.*?)'?` \|$/gm),
-    ]
+    const variables = listVariables('first-replay.md')
     expect(variables).toHaveLength(5)
     const debugged = await debugProcess([binary, ...command], project.pathOf('.'), async ({ evaluate, stepInto }) => {
       for (const [, expression = '', value] of variables) expect(String(await evaluate(expression))).toBe(value)
@@ -204,6 +209,29 @@ const tutorials: Readonly<Record<string, (project: TutorialProject) => Promise<v
     }
   },
 
+  'first-workers.md': async (project) => {
+    expect(project.runSection('Check the design', 1)).toContain('fenced is violated')
+    project.compareTranscripts('Replay the counterexample', 1)
+
+    const command = project.readBlock('Stop at the bug').trim().split(' ').slice(1)
+    const variables = listVariables('first-workers.md')
+    expect(variables).toHaveLength(3)
+    const debugged = await debugProcess([binary, ...command], project.pathOf('.'), async ({ evaluate, stepInto }) => {
+      for (const [, expression = '', value] of variables) expect(String(await evaluate(expression))).toBe(value)
+      await stepInto('job-worker.mjs')
+      expect(await evaluate('me')).toBe('worker-0')
+    })
+    expect(debugged).toMatchObject({ status: 1, pauses: 1 })
+
+    const [ofModel, ofWorker] = project.listBlocks('Fix it')
+    applyDiffs([ofModel as CodeBlock], project.pathOf('job-model.mjs'))
+    project.save('jobs.test.mjs', project.readBlock('Keep it as a test'))
+    expect(project.runTests(1)).toContain('but the model predicts')
+    applyDiffs([ofWorker as CodeBlock], project.pathOf('job-worker.mjs'))
+    expect(project.runSection('Fix it', 0, 0, 0)).toContain('✓ conforms')
+    expect(project.runTests(0)).toContain('pass 1')
+  },
+
   'first-history.md': (project) => {
     expect(project.runSection('Check it', 1)).toContain('not linearizable')
     project.runSection('Try a weaker level', 0)
@@ -213,7 +241,8 @@ const tutorials: Readonly<Record<string, (project: TutorialProject) => Promise<v
   },
 }
 
-it.each(readdirSync(join(import.meta.dirname, 'tutorial')))('%s finds its bug, and passes after its fix', async (page) => {
+it.for(readdirSync(join(import.meta.dirname, 'tutorial')))('%s finds its bug, and passes after its fix', async (page, { skip }) => {
+  skip(page === 'first-workers.md' && postgresSkipNote !== '', postgresSkipNote)
   const follow = tutorials[page] ?? expect.unreachable(`add the steps of ${page} to this test`)
   await follow(new TutorialProject(`tutorial/${page}`))
 })

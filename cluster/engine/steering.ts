@@ -236,7 +236,9 @@ export class Steering implements EventHolder {
     }
     const { timers, elapsedMs } = this.#queueOf(node)
     const { nowMs, log } = this.simulator
-    const held: HeldTimer = { ...timer, stepCount: log?.stepCount ?? 0, dueMs: nowMs + delayMs, rankMs: elapsedMs + delayMs }
+    // A database is never paused, so its time is the simulator's.
+    const rankMs = (this.simulator.roles?.[node.id]?.isServer ? nowMs : elapsedMs) + delayMs
+    const held: HeldTimer = { ...timer, stepCount: log?.stepCount ?? 0, dueMs: nowMs + delayMs, rankMs }
     timers.add(held)
     return () => {
       timers.delete(held)

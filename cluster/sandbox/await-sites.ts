@@ -18,6 +18,8 @@ const maxFrames = 8
 /** The exchange whose reply has just arrived, and the number of that event. */
 let awaited: { readonly exchange: LoggedExchange; readonly event: number } | undefined
 
+const pauses = new WeakMap<LoggedExchange, () => void>()
+
 /** Records the lines until the run ends. That takes some microseconds for each promise. */
 export function trackAwaitSites(simulator: ClusterSimulator): void {
   const sites = new WeakMap<object, NodeJS.CallSite>()
@@ -28,8 +30,10 @@ export function trackAwaitSites(simulator: ClusterSimulator): void {
   const before = (promise: object): void => {
     const site = sites.get(promise)
     if (site === undefined || awaited?.event !== simulator.eventCount) return
-    awaited.exchange[sourceLine] = formatCallSite(site)
+    const { exchange } = awaited
     awaited = undefined
+    exchange[sourceLine] = formatCallSite(site)
+    pauses.get(exchange)?.()
   }
   const stop = promiseHooks.createHook({ init, before })
   awaited = undefined
@@ -39,6 +43,15 @@ export function trackAwaitSites(simulator: ClusterSimulator): void {
 /** Announces that a reply reaches its node in the current event. */
 export function locateWaiter(exchange: LoggedExchange): void {
   awaited = { exchange, event: getEnteredNode()?.simulator.eventCount ?? -1 }
+}
+
+/** Calls `pause` just before the line that awaits a reply resumes. The returned function calls it instead, if that has not happened. */
+export function pauseAtWaiter(exchange: LoggedExchange, pause: () => void): () => void {
+  const pauseOnce = (): void => {
+    if (pauses.delete(exchange)) pause()
+  }
+  pauses.set(exchange, pauseOnce)
+  return pauseOnce
 }
 
 function isOwnStatement(site: NodeJS.CallSite): boolean {

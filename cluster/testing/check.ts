@@ -25,7 +25,8 @@ export function findFailure<Node>(options: ClusterOptions<Node>): Promise<Cluste
 /** Makes only the run of a plan, and rejects if it violates a property. */
 export async function checkPlan<Node>(options: ClusterOptions<Node> | ClusterProgramOptions, plan: ClusterPlan): Promise<ClusterResult> {
   const given = options as GivenOptions
-  const result = await withClusterSearch(given, await createHost(given, []), (search) => search.checkPlan(plan))
+  const host = await createHost(given, [])
+  const result = await withClusterSearch(given, host, (search) => search.checkPlan(plan)).finally(() => host.close?.())
   if ('run' in result) throw await createClusterError(result, undefined)
   return result
 }

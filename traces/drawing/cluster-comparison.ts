@@ -1,8 +1,10 @@
 /** Draws the nodes of a steered replay, and relates each drawn step to the model's state and messages. */
+
 import type { Json } from '../../core/json.ts'
 import { sameJson } from '../../core/json.ts'
 import type { RealRun } from '../replay/replayer.ts'
 import type { ReplayedStep } from '../replay/scenario.ts'
+import { listRequestLines } from '../replay/show-run.ts'
 import type { SteeredLog } from '../steering/cluster-adapter.ts'
 import { type ClusterStepValue, describeDifference, formatMessages } from '../steering/observation.ts'
 import { drawClusterLog, maxDrawnSteps, subdivideNumbers } from './cluster-log.ts'
@@ -39,6 +41,7 @@ function compareStep({ planned, outcome, isAllowed }: ReplayedStep): StepCompari
   if (outcome.kind !== 'ok') return { ...step, values: [], note: outcome.kind === 'error' ? outcome.message : null }
   const observed = outcome.value as ClusterStepValue
   const note = observed.violation?.text ?? null
+  if (observed.request !== undefined) Object.assign(step, { request: listRequestLines(observed.request, Number.POSITIVE_INFINITY) })
   if (expected === undefined) return { ...step, values: [], note }
   const differs = describeDifference({ seen: null, sent: observed.sent }, { seen: null, sent: expected.sent }) !== null
   const sent = { name: 'sent', model: formatMessages(expected.sent), real: formatMessages(observed.sent), differs }

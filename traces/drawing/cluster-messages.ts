@@ -71,6 +71,33 @@ export function findPeriodicSteps(steps: readonly MessageStep[], quietMs: number
   return new Set(series.flatMap((group) => (group.length >= minPeriods && (group.at(-1)?.atMs ?? 0) > lateMs ? group.slice(1) : [])))
 }
 
+/**
+ * Returns the serials of the steps of idle polls. A poll is a timer and the exchanges with databases that follow from it. It is idle if
+ * nothing else happens in it, and an earlier and a later poll of its node get the same replies, or likewise find nothing.
+ */
+export function findIdlePolls(log: readonly LoggedStep[]): Set<number> {
+  const causes = new Map<LoggedMessage | undefined, LoggedStep[]>()
+  const polls: LoggedStep[][] = []
+  for (const step of log) {
+    const poll = causes.get(step.received ?? step.lost) ?? (polls[polls.push([]) - 1] as LoggedStep[])
+    poll.push(step)
+    for (const message of step.sent) causes.set(message, poll)
+  }
+  const describe = (poll: readonly LoggedStep[]): string => {
+    const sent = poll.flatMap((step) => step.sent)
+    const isQuiet = poll.every(({ isLandmark, isNotable, lost, outputs }) => !isLandmark && !isNotable && !lost && outputs.length === 0)
+    if (!isQuiet || !sent.every(({ segment }) => segment?.isWhole || segment?.control)) return ''
+    const exchanges = sent.flatMap(({ from, segment: { exchange } = {} }) =>
+      exchange === undefined
+        ? []
+        : [[from, exchange.request.code.replace(numberPattern, '0'), exchange.reply?.isEmpty || exchange.reply?.shown]],
+    )
+    return exchanges.length === 0 ? '' : JSON.stringify(exchanges)
+  }
+  const series = [...groupsOf(polls, describe)].flatMap(([description, alike]) => (description === '' ? [] : alike.slice(1, -1)))
+  return new Set(series.flat().map(({ serial }) => serial))
+}
+
 /** Returns the steps that are worth drawing whatever they receive. */
 function findEffectiveSteps(log: readonly LoggedStep[], endsInViolation: boolean): Set<LoggedStep> {
   const states = new Map<number | null, string>()
@@ -90,7 +117,9 @@ function findEffectiveSteps(log: readonly LoggedStep[], endsInViolation: boolean
 }
 
 function describeHandshake({ received }: LoggedStep): string | undefined {
-  const control = received?.segment?.control
+  const { control, isWhole, messages } = received?.segment ?? {}
+  // The login to a database is left out, as is the preparation of a statement.
+  if (isWhole && messages?.length === 0) return 'finds its connection ready'
   return control === 'SYN' ? 'accepts a connection' : control === 'SYN-ACK' ? 'is connected' : undefined
 }
 
@@ -108,6 +137,6 @@ function listContents(message: LoggedMessage): Pick<LoggedMessage, 'content' | t
   if (segment.messages.length === 0) return [{ content: { [tags.literal]: segment.label } }]
   return segment.messages.map((part) => ({
     content: 'text' in part ? { [tags.literal]: part.text } : part.data,
-    [sourceLine]: part[sourceLine],
+    [sourceLine]: segment.exchange?.[sourceLine] ?? part[sourceLine],
   }))
 }

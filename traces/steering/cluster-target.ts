@@ -203,6 +203,7 @@ function planRequest(request: ClusterRequest, text: string, of: number, { expect
       const isCorrect = correct.some((other) => describeDifference(observed, other) === null)
       return { verdict: isCorrect ? 'prevented' : 'diverged', reason: `${text}: ${difference}` }
     },
+    findRequest: (value) => (value as ClusterStepValue).request,
     findViolation: (value) => (value as ClusterStepValue).violation,
   }
 }

@@ -1,10 +1,12 @@
 /** Relates the messages that a steered cluster holds to those of a model. */
+
 import type { HeldMessage, Steering } from '../../cluster/engine/steering.ts'
 import { snapshotValue } from '../../cluster/engine/values.ts'
 import { sortBy } from '../../core/collections.ts'
 import type { Json } from '../../core/json.ts'
 import type { MessageRequest } from './model-steps.ts'
 import { countFields, formatMessages, isSameMessage, type SentMessage } from './observation.ts'
+import type { ServerRequests } from './server-requests.ts'
 
 /** Returns a real message in the model's form, or null if the model leaves it out. */
 type MessageTranslator = (message: unknown, from: number, to: number) => Json
@@ -19,28 +21,36 @@ interface TrackedMessage {
 export class MessagesInFlight {
   readonly #steering: Steering
   readonly #translate: MessageTranslator
+  readonly #requests: ServerRequests
   readonly #tracked: WeakMap<HeldMessage, TrackedMessage> = new WeakMap()
 
-  constructor(steering: Steering, translate: MessageTranslator) {
+  constructor(steering: Steering, translate: MessageTranslator, requests: ServerRequests) {
+    this.#requests = requests
     this.#steering = steering
     this.#translate = translate
   }
 
-  /** Delivers the messages that the model leaves out, and returns the others that have been sent since the last call. */
+  /** Runs the events that the model leaves out, and returns its messages that have been sent since the last call. */
   async collect(): Promise<SentMessage[]> {
     const steering = this.#steering
     const sent: SentMessage[] = []
     for (;;) {
       for (const held of steering.pending.filter((one) => !this.#tracked.has(one))) {
         const { from, to } = held
-        const messages = listContents(held).map((content) => this.#translate(content, from, to))
+        // The traffic of a database is never among the model's messages.
+        const messages = (held.segments[0]?.isWhole ? [] : listContents(held)).map((content) => this.#translate(content, from, to))
         const parts = messages.flatMap((message) => (message === null ? [] : [{ from, to, message }]))
         this.#tracked.set(held, { parts, copies: 1 })
         sent.push(...parts)
       }
-      const next = steering.pending.find((held) => this.#partsOf(held).length === 0 && !this.#hasPredecessor(held))
-      if (next === undefined || steering.simulator.isOver) return sent
-      await steering.deliver(next)
+      const isFree = (held: HeldMessage): boolean =>
+        this.#partsOf(held).length === 0 && !this.#requests.isHeld(held) && !this.#hasPredecessor(held)
+      const [orphan, server, next] = [this.#requests.findOrphan(), this.#requests.findOverdueServer(), steering.pending.find(isFree)]
+      if (steering.simulator.isOver) return sent
+      if (orphan !== undefined) await steering.drop(orphan)
+      else if (server !== undefined) await steering.advance(server, 1)
+      else if (next !== undefined) await steering.deliver(next)
+      else return sent
     }
   }
 

@@ -34,6 +34,7 @@ export type ClusterRequest =
   | TimeoutRequest
   | { readonly do: 'call'; readonly node: number; readonly name: string; readonly value?: Json }
   | { readonly do: 'crash' | 'restart'; readonly node: number }
+  | { readonly do: 'request'; readonly node: number; readonly action: string; readonly isChanged: boolean }
   | { readonly do: 'wait'; readonly ms: number }
   | { readonly do: 'start' | 'nothing' | 'finish' }
 
@@ -111,6 +112,7 @@ export function mapStep(
     )
   }
   const node = selectNode(cluster, transition, spec, args)
+  if (spec.request !== undefined) return { do: 'request', node, action, isChanged: outcome.isChanged }
   if (Object.hasOwn(calls, name)) {
     const others = args[0] === transition.process ? args.slice(1) : args
     const value =
@@ -125,8 +127,9 @@ export function mapStep(
   return { do: 'timeout', node, until: outcome.sent.length > 0 ? 'send' : outcome.isChanged || disabled ? 'change' : 'timer' }
 }
 
-/** Returns whether an action of the model fires timers. If none does, the passing of time fires them. */
+/** Returns whether an action of the model fires timers, as one that waits for a request does. If none does, the passing of time fires them. */
 export function hasTimeouts({ actions = {}, calls = {} }: SizedCluster['options']): boolean {
+  if (Object.values(actions).some((action) => typeof action === 'object' && action?.request !== undefined)) return true
   const operations = Object.entries(actions).map(([name, action]) => (typeof action === 'string' ? action : action && (action.do ?? name)))
   return operations.includes('timeout') && !Object.hasOwn(calls, 'timeout')
 }
@@ -135,20 +138,22 @@ function selectNode(cluster: SizedCluster, transition: AdaptedTransition, spec: 
   const { options } = cluster
   const { action, process } = transition
   const { do: name = action, node: given } = spec
-  const call = Object.hasOwn(options.calls ?? {}, name) ? options.calls?.[name] : undefined
+  const call = spec.request === undefined && Object.hasOwn(options.calls ?? {}, name) ? options.calls?.[name] : undefined
   const all = [...new Array(options.nodes).keys()]
-  const allowed = call === undefined ? all : selectNodes(options, name, typeof call === 'function' ? undefined : call.nodes)
+  const roles = listRoles(options.programs ?? {})
+  const senders = spec.request === undefined ? all : all.filter((id) => !roles[id]?.isServer && !roles[id]?.isClient)
+  const allowed = call === undefined ? senders : selectNodes(options, name, typeof call === 'function' ? undefined : call.nodes)
   const chosen =
     typeof given === 'function'
       ? callUserFunction(`${cluster.name}: actions.${action}.node`, () => given(...args))
       : (given ?? (allowed.length === 1 ? (allowed[0] as number) : process))
-  const node = typeof chosen === 'string' ? listRoles(options.programs ?? {}).findIndex(({ host }) => host === chosen) : chosen
+  const node = typeof chosen === 'string' ? roles.findIndex(({ host }) => host === chosen) : chosen
   if (typeof node === 'number' && (given === undefined ? allowed : all).includes(node)) return node
   const problem =
     chosen === null ? 'belongs to no process' : `belongs to ${literal(chosen)}, which is not one of the nodes ${allowed.join(', ')}`
   throw createMappingError(
     cluster,
-    `${stepText(transition)} ${problem}; choose one with actions: { ${action}: { do: '${name}', node: 0 } }`,
+    `${stepText(transition)} ${problem}; choose one with actions: { ${action}: { ${spec.request === undefined ? `do: '${name}'` : `request: ${spec.request}`}, node: 0 } }`,
   )
 }
 
@@ -157,7 +162,7 @@ function explainUnmapped(action: string, mapped: readonly string[], actions: Pro
   const misspelled = nearest(action, unknown)
   const remedy =
     misspelled === null
-      ? `add a call of that name, or actions: { ${action}: … } with 'timeout', 'crash', 'restart', { waitMs }, the name of a call, or null if the nodes do nothing`
+      ? `add a call of that name, or actions: { ${action}: … } with 'timeout', 'crash', 'restart', { waitMs }, { request }, the name of a call, or null if the nodes do nothing`
       : `rename actions.${misspelled}`
   return `the model's action ${action} has no mapping; ${remedy}`
 }

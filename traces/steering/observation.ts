@@ -1,6 +1,8 @@
 /** The values that are compared with a model after each step of a steered cluster: the user's view of the state, and the messages that were sent. */
+
 import { sortBy } from '../../core/collections.ts'
 import { type Json, sameJson } from '../../core/json.ts'
+import type { ExecutedRequest } from '../document/recorded-run.ts'
 import { literal } from '../drawing/literal.ts'
 
 /** A message in the model's form. */
@@ -10,6 +12,7 @@ export type ClusterStepValue = {
   /** The result of `see.real` or `see.model`. */
   readonly seen: Json
   readonly sent: readonly SentMessage[]
+  readonly request?: ExecutedRequest
   /** The cluster's own property that the step has violated, which is `noFailure` for an exception. */
   readonly violation?: { readonly property: string; readonly text: string }
 }

@@ -129,7 +129,9 @@ export function describeReply(messages: readonly PostgresMessage[], columns: Pos
   }
   const results = decodeResults(columns !== undefined && messages.some(({ type }) => type === 'D') ? [columns, ...messages] : messages)
   if (results.length === 0) return undefined
-  const texts = results.map(({ rows = [], tag }) => {
+  // A script's frame would crowd out its results.
+  const inner = results.filter(({ tag }) => !/^(BEGIN|SET|COMMIT)$/.test(tag))
+  const texts = (inner.length > 0 ? inner : results).map(({ rows = [], tag }) => {
     const shown = rows.slice(0, maxShownRows).map((row) => formatValue(row))
     return [tag, [...shown, ...(rows.length > maxShownRows ? ['…'] : [])].join(', ')].join(' ').trim()
   })

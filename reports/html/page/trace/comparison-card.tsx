@@ -3,7 +3,7 @@ import type { JSX } from 'preact'
 import type { StepComparison } from '../../../../traces/drawing/phrases.ts'
 
 export function ComparisonCard({ comparison }: { readonly comparison: StepComparison }): JSX.Element {
-  const { of, text, isAllowed, values, note } = comparison
+  const { of, text, isAllowed, values, note, request = [] } = comparison
   return (
     <section class="card comparison" aria-label="model and nodes side by side">
       <h2>
@@ -14,6 +14,13 @@ export function ComparisonCard({ comparison }: { readonly comparison: StepCompar
           <bdi>{text}</bdi>
         </p>
       )}
+      {request.map((line) => (
+        <p key={line}>
+          <code>
+            <bdi>{line}</bdi>
+          </code>
+        </p>
+      ))}
       {note !== null && (
         <p>
           <bdi>{note}</bdi>
