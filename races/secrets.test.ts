@@ -4,7 +4,7 @@ import { beforeEach, expect, it, vi } from 'vitest'
 import { linearizable } from '../api/fast-check.ts'
 import { checkRaces, controlled } from '../api/races.ts'
 import { register } from '../properties/index.ts'
-import { formatRequest } from './adapters/redis/commands.ts'
+import { formatRequest } from '../servers/redis/redis-commands.ts'
 import { raceOf } from './testing/outcomes.ts'
 
 const secret = 'Zxqw+Lmvb=Nprs+Tuvk'
@@ -68,5 +68,5 @@ it('keeps a secret out of the failure of a fast-check property', async () => {
 })
 
 it('redacts an argument of a Redis command before it cuts it', () => {
-  expectNoSecret(formatRequest({ name: 'set', args: ['k', 'x'.repeat(70) + secret], keys: ['k'] }))
+  expectNoSecret(formatRequest({ name: 'set', args: ['k', 'x'.repeat(70) + secret] }))
 })

@@ -10,6 +10,7 @@ import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { innodbSessions } from '../../servers/innodb/innodb-sessions.ts'
 import { PostgresSessions } from '../../servers/postgres/postgres-sessions.ts'
+import { findTimeout } from '../../servers/redis/redis-commands.ts'
 import { RedisServer, redisProgram } from '../../servers/redis/redis-server.ts'
 import { ServerSandbox } from '../../servers/server-sandbox.ts'
 import { addedProgram, addedRemedy } from '../../servers/testing/added-servers.ts'
@@ -24,7 +25,6 @@ import { parseCommand } from './mongodb/commands.ts'
 import {
   canAccessAnyKey,
   changesAllKeys,
-  findTimeout,
   isPublish,
   isReadOnlyCommand,
   isRelease,

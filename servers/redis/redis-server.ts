@@ -1,4 +1,5 @@
 /** Private Redis servers, which have no persistence by default, and connections that report each command's result as an outcome. */
+import type { Duplex } from 'node:stream'
 import type { Redis, RedisOptions } from 'ioredis'
 import { thrownText } from '../../core/errors.ts'
 import type { Json } from '../../core/json.ts'
@@ -187,6 +188,11 @@ export class RedisConnection {
     return outcome.kind === 'ok' ? String(outcome.value) : null
   }
 
+  /** Returns the socket of an idle connection, for a caller that speaks RESP itself. Only `close` may follow. */
+  takeSocket(): Duplex {
+    return this.#redis.stream.removeAllListeners('data')
+  }
+
   /** Disconnects immediately, abandoning any pending commands. */
   close(): void {
     this.#redis.disconnect()
@@ -239,7 +245,7 @@ function warnOfEviction(memoryInfo: string): readonly string[] {
   return [`The server evicts keys when its memory is full (maxmemory-policy ${policy}). An eviction during the run counts as a lost write.`]
 }
 
-async function loadClient(): Promise<typeof Redis> {
+export async function loadClient(): Promise<typeof Redis> {
   const ioredis = await requireClient('Redis', 'ioredis', import('ioredis'))
   return ioredis.Redis
 }

@@ -54,6 +54,38 @@ export function encodeReply(reply: unknown, version: number): Buffer {
   return Buffer.from(typeof reply === 'number' ? `:${reply}\r\n` : version === 2 ? '$-1\r\n' : '_\r\n')
 }
 
+/** A value whose strings have one character per byte. A buffer is encoded already. */
+export type RespValue = string | number | null | Buffer | readonly RespValue[]
+
+/** Encodes strings as bulk strings. An array of strings is a request. */
+export function encodeValue(value: RespValue, version = 2): Buffer {
+  const encode = (one: RespValue): string => {
+    if (typeof one === 'string') return `$${one.length}\r\n${one}\r\n`
+    if (Array.isArray(one)) return `*${one.length}\r\n${one.map(encode).join('')}`
+    return (Buffer.isBuffer(one) ? one : encodeReply(one, version)).toString('latin1')
+  }
+  return Buffer.isBuffer(value) ? value : Buffer.from(encode(value), 'latin1')
+}
+
+/** Turns an encoded array into a map, a set or a push, which RESP 2 lacks. Any other message stays as it is. */
+export function retypeArray(bytes: Buffer, type: '%' | '~' | '>', version: number): Buffer {
+  const header = readHeader(bytes, 0) as Header
+  if (version === 2 || header.type !== '*') return bytes
+  return Buffer.concat([Buffer.from(`${type}${header.number / (aggregates[type] as number)}\r\n`), bytes.subarray(header.end)])
+}
+
+/** Returns the encoded elements of a message. Only aggregates have any. */
+export function splitElements(bytes: Buffer): Buffer[] {
+  let { elementCount, end } = readHeader(bytes, 0) as Header
+  const elements: Buffer[] = []
+  for (; elementCount > 0; elementCount--) {
+    const start = end
+    end += measureMessage(bytes.subarray(start))
+    elements.push(bytes.subarray(start, end))
+  }
+  return elements
+}
+
 interface Header {
   readonly type: string
   /** The first line as a number, if it is one. */

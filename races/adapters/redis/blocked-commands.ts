@@ -5,9 +5,10 @@
 
 import { startRealTimer } from '../../../core/timers.ts'
 import { elapsedMs } from '../../../runtime/real-time.ts'
+import { findTimeout } from '../../../servers/redis/redis-commands.ts'
 import { runOutside } from '../../scheduler/context.ts'
 import type { LockMonitor, ServerOperation } from '../../scheduler/run.ts'
-import { findTimeout, keyBytes, type RedisRequest } from './commands.ts'
+import { keyBytes, type RedisRequest } from './commands.ts'
 import type { RawRedisConnection } from './database.ts'
 
 export interface BlockedCommand {

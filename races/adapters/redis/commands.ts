@@ -1,16 +1,10 @@
 /** Classifies Redis commands, independently of the client library. */
 
-import { isUtf8 } from 'node:buffer'
-import { redact } from '../../../core/redact.ts'
+import { decodeReply, formatArgument, type RedisArgument, type RedisCommand } from '../../../servers/redis/redis-commands.ts'
 import { describeError, describeValue } from '../../scheduler/step-facts.ts'
 import type { StepRequest, StepResult } from '../../scheduler/types.ts'
 
-export type RedisArgument = string | Buffer
-
-export interface RedisRequest {
-  /** The name of the command, in lower case. */
-  readonly name: string
-  readonly args: readonly RedisArgument[]
+export interface RedisRequest extends RedisCommand {
   /** The keys among the arguments, as `encodeKey` returns them. */
   readonly keys: readonly string[]
 }
@@ -58,7 +52,6 @@ const realClockUsers = nameSet(`
   evalsha evalsha_ro fcall fcall_ro move copy migrate restore restore-asking msetex
   hexpire hpexpire hexpireat hpexpireat hsetex hgetex httl hpttl hexpiretime hpexpiretime`)
 const subscriptions = nameSet('subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe monitor')
-const timeoutLast = nameSet('blpop brpop brpoplpush blmove bzpopmin bzpopmax')
 
 export function isReadOnlyCommand({ name }: RedisRequest): boolean {
   return readOnly.has(name)
@@ -122,43 +115,13 @@ export function usesRealClock({ name }: RedisRequest): boolean {
 }
 
 /** Returns whether a command tests or returns how long a stream's entry, a consumer or a key has been idle, which is real time. */
-export function usesIdleTime({ name, args }: Omit<RedisRequest, 'keys'>): boolean {
+export function usesIdleTime({ name, args }: RedisCommand): boolean {
   if (name === 'xclaim' || name === 'xautoclaim') return Number(String(args[3])) > 0
   if (name === 'xpending') return args.length > 2
   if (!/^(xreadgroup|xinfo|object)$/.test(name)) return false
   const words = args.map((arg) => String(arg).toLowerCase())
   if (name !== 'xreadgroup') return words[0] === 'consumers' || words[0] === 'idletime' || words[2] === 'full'
   return words.slice(3, words.indexOf('streams', 3)).some((word, i, options) => word === 'claim' && Number(options[i + 1]) > 0)
-}
-
-/** Returns the position and value of a blocking command's timeout, where 0 means none. Returns `null` if the command cannot block. */
-export function findTimeout({ name, args }: RedisRequest): { readonly index: number; readonly ms: number } | null {
-  let [index, unitMs] = [-1, 1000]
-  if (timeoutLast.has(name)) index = args.length - 1
-  else if (name === 'blmpop' || name === 'bzmpop') index = 0
-  else if (name === 'xread' || name === 'xreadgroup') {
-    const words = args.map((arg) => String(arg).toLowerCase())
-    const option = words.indexOf('block', words[0] === 'group' ? 3 : 0)
-    if (option >= 0 && option < words.lastIndexOf('streams')) [index, unitMs] = [option + 1, 1]
-  }
-  const ms = Math.ceil(Number(String(args[index])) * unitMs)
-  return ms >= 0 ? { index, ms } : null
-}
-
-const maxArgumentLength = 80
-
-/** Formats a command for reports, without passwords. */
-export function formatRequest({ name, args }: RedisRequest): string {
-  if (/^(auth|hello|acl|config|migrate)$/.test(name)) return name.toUpperCase()
-  return [name.toUpperCase(), ...args.map(formatArgument)].join(' ')
-}
-
-function formatArgument(arg: RedisArgument): string {
-  const whole = decodeBytes(arg)
-  // A secret is not recognized once it has been cut or has lost its line breaks.
-  const text = (whole.length > maxArgumentLength ? redact(whole) : whole).replace(/\s+/g, ' ').trim()
-  const short = text.length > maxArgumentLength ? `${text.slice(0, maxArgumentLength)}…` : text
-  return short === '' || short.includes(' ') ? `"${short}"` : short
 }
 
 /** Returns the name of a key in the log. */
@@ -183,21 +146,9 @@ export function describeReply({ name }: RedisRequest, reply: unknown): StepResul
   return value === 0 ? { result: '0', isEmpty: countsKeys } : describeValue(value)
 }
 
-/** Converts the buffers in a reply to strings. */
-function decodeReply(reply: unknown): unknown {
-  if (Array.isArray(reply)) return reply.map(decodeReply)
-  if (reply instanceof Error) return `error: ${reply.message}`
-  return Buffer.isBuffer(reply) ? decodeBytes(reply) : reply
-}
-
 /** Whether a command or a script sets a key only if it is absent, which is how a lock is taken. */
 export function isConditionalCreate(request: RedisRequest): boolean {
   const { name, args } = request
   if (isScript(request)) return /["'](set)?nx["']/i.test(String(args[0]))
   return name === 'setnx' || (name === 'set' && args.slice(2).some((arg) => /^nx$/i.test(String(arg))))
-}
-
-function decodeBytes(data: RedisArgument): string {
-  const isText = typeof data === 'string' || (isUtf8(data) && !data.includes(0))
-  return isText ? String(data) : `<${data.length} bytes>`
 }

@@ -1,6 +1,7 @@
 /** Performs the commands of one of the application's connections, as operations of a run or directly. */
 
 import { createGap } from '../../../core/gaps.ts'
+import { findTimeout, formatRequest } from '../../../servers/redis/redis-commands.ts'
 import type { SearchCancellation } from '../../scheduler/cancellation.ts'
 import { createEndedError } from '../../scheduler/fence.ts'
 import { everything, type Footprint } from '../../scheduler/footprint.ts'
@@ -15,8 +16,6 @@ import {
   describeCommands,
   describeReply,
   encodeKey,
-  findTimeout,
-  formatRequest,
   isPublish,
   isReadOnlyCommand,
   isRelease,

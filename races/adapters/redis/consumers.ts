@@ -4,10 +4,11 @@
  */
 
 import { nextTurn } from '../../../runtime/real-time.ts'
+import { formatRequest } from '../../../servers/redis/redis-commands.ts'
 import { runOutside } from '../../scheduler/context.ts'
 import type { PendingStep, Run, RunCall } from '../../scheduler/run.ts'
 import type { BlockedCommand, BlockedCommands } from './blocked-commands.ts'
-import { formatRequest, type RedisRequest } from './commands.ts'
+import type { RedisRequest } from './commands.ts'
 import { addTimeout, recordIdleTimes, type ScheduledRedisConnection } from './connection.ts'
 import type { JobQueues } from './job-queues.ts'
 import type { RunKeyspace } from './keyspace.ts'

@@ -1,6 +1,7 @@
 /** The adapter's own connection to one database of a Redis server. */
 import { badOption, thrownText } from '../../../core/errors.ts'
-import { encodeKey, keyBytes, type RedisArgument, type RedisRequest } from './commands.ts'
+import type { RedisArgument } from '../../../servers/redis/redis-commands.ts'
+import { encodeKey, keyBytes, type RedisRequest } from './commands.ts'
 import { readKeyScript } from './scripts.ts'
 
 /** A connection that no search schedules. Replies have buffers, and error replies are values. */

@@ -1,5 +1,6 @@
 /** Finds the keys among a command's arguments by the key specifications of the server. */
-import { encodeKey, listPairs, type RedisArgument } from './commands.ts'
+import type { RedisArgument } from '../../../servers/redis/redis-commands.ts'
+import { encodeKey, listPairs } from './commands.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 

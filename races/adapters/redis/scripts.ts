@@ -7,7 +7,8 @@
  * that use the clock are sent as scripts, and share it.
  */
 import { createHash } from 'node:crypto'
-import { encodeKey, listWrittenKeys, type RedisArgument, type RedisRequest, usesClock } from './commands.ts'
+import type { RedisArgument } from '../../../servers/redis/redis-commands.ts'
+import { encodeKey, listWrittenKeys, type RedisRequest, usesClock } from './commands.ts'
 
 export interface RedisClock {
   /** The Unix time that corresponds to virtual time 0. */

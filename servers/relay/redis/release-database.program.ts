@@ -1,0 +1,18 @@
+/** Empties the database of a check that has been killed. The reaper runs it, with a `ReleaseRequest` on stdin. */
+import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import type { RedisEndpoint } from '../../redis/redis-url.ts'
+
+export interface ReleaseRequest extends RedisEndpoint {
+  /** The path of ioredis. */
+  readonly clientPath: string
+  readonly script: string
+}
+
+async function releaseDatabase({ clientPath, options, database, script }: ReleaseRequest): Promise<void> {
+  const { Redis } = createRequire(clientPath)(clientPath) as typeof import('ioredis')
+  const redis = new Redis({ ...options, db: database, retryStrategy: () => null })
+  await redis.eval(script, 0).finally(() => redis.disconnect())
+}
+
+void releaseDatabase(JSON.parse(readFileSync(0, 'utf8')))

@@ -1,0 +1,393 @@
+/**
+ * Wraps a Lua script, so that it sees the simulator's clock and randomness and stays in its database. A plain command that involves those is
+ * sent as a script too, so each translation is written once.
+ *
+ * - A deadline is stored centuries late. The server never reaches it, but still applies its rules for NX, GT, KEEPTTL and overwriting.
+ * - The times at which consumers and pending entries of streams were last active are fields of the claim.
+ * - Replies whose order depends on the seed of the server's hash function are sorted, and a scan returns everything at once.
+ * - Messages never reach the server's channels. The script matches them with the subscriptions, and the relay delivers them.
+ */
+import type { CommandFacts } from './claimed-database.ts'
+
+/** The last argument of a wrapped script, as JSON. */
+export interface ScriptInput {
+  readonly now: number
+  /** From 1 to 2^31 - 2. */
+  readonly seed: number
+  /** The words of the blocked commands, among which are their keys. */
+  readonly awaited: Readonly<Record<string, true>>
+  /** The command that has made each subscription, and its channel or pattern. */
+  readonly subscriptions: readonly (readonly [kind: string, name: string])[]
+  readonly isReadOnly: boolean
+}
+
+/** The second element of a wrapped script's reply. The first is the script's own reply. */
+export type ScriptEffects = readonly [
+  /** 0 if the script has only read, 1 if it may have written, and 2 if it may have written a key that is awaited. */
+  writes: number,
+  deadlines: readonly (readonly [key: Buffer, dateMs: number])[],
+  messages: readonly (readonly [subscription: number, channel: Buffer, content: Buffer])[],
+  /** What the script has attempted that cannot be simulated. */
+  refused?: Buffer,
+]
+
+/** The Lua code that performs each command, from its `name` and its words `a`. `call` executes a command on the server, and throws errors. */
+const translations: Readonly<Record<string, string>> = {
+  time: 'return {format(math.floor(now / 1000)), format(now % 1000 * 1000)}',
+  'set getex msetex hsetex hgetex': `
+    local i, keys, at = name == 'set' and 4 or 3, {a[2]}
+    if name == 'msetex' then
+      keys = {}
+      for _ = 1, math.min(tonumber(a[2]) or 0, #a) do keys[#keys + 1], i = a[i], i + 2 end
+    end
+    local given, first = {unpack(a)}
+    while i < #a and lower(a[i]) ~= 'fields' do
+      local option = lower(a[i])
+      if units[option] then
+        if (first or option) ~= option or not isInteger(a[i + 1]) or tonumber(a[i + 1]) < (name:find('^h') and 0 or 1) then return call(unpack(given)) end
+        first, a[i], a[i + 1], at = option, 'pxat', store(a[i + 1], units[option], option:find('at'))
+      end
+      i = i + ((units[option] or option:find('^if')) and 2 or 1)
+    end
+    local reply = call(unpack(a))
+    for _, key in ipairs(at and keys or {}) do noteDeadline(key, at) end
+    return reply`,
+  'setex psetex': `
+    if #a ~= 4 or not isInteger(a[3]) or tonumber(a[3]) < 1 then return call(unpack(a)) end
+    return translate('set', {'set', a[2], a[4], name == 'setex' and 'ex' or 'px', a[3]})`,
+  'expire pexpire expireat pexpireat hexpire hpexpire hexpireat hpexpireat': `
+    local prefix, at = name:match('^h?')
+    if not isInteger(a[3]) or prefix == 'h' and tonumber(a[3]) < 0 then return call(unpack(a)) end
+    a[1], a[3], at = prefix .. 'pexpireat', store(a[3], name:find('^h?p') and 1 or 1000, name:find('at$'))
+    local reply = call(unpack(a))
+    noteDeadline(a[2], at)
+    return reply`,
+  'ttl pttl expiretime pexpiretime httl hpttl hexpiretime hpexpiretime': `
+    local prefix, unit = name:match('^h?'), name:find('^h?p') and 1 or 1000
+    local function convert(at)
+      return at < 0 and at or math.floor((at - shift - (name:find('ttl') and now or 0)) / unit + 0.5)
+    end
+    local reply = call(prefix .. 'pexpiretime', unpack(a, 2))
+    if prefix == '' then return convert(reply) end
+    for i, at in ipairs(reply) do reply[i] = convert(at) end
+    return reply`,
+  restore: `
+    local at
+    if isInteger(a[3]) and tonumber(a[3]) > 0 then a[#a + 1], a[3], at = 'absttl', store(a[3], 1, find(a, 'absttl', 5)) end
+    local reply = call(unpack(a))
+    noteDeadline(a[2], at or now)
+    return reply`,
+  'rename renamenx copy': `
+    if find(a, 'db', 4) then refuse('COPY with DB') end
+    local reply = call(unpack(a))
+    if reply == 0 then return reply end
+    noteDeadline(a[3], now)
+    local prefix = a[2] .. '\\0'
+    for _, field in ipairs(call('type', a[3]).ok == 'stream' and call('hkeys', claim) or {}) do
+      if field:sub(1, #prefix) == prefix then call('hset', claim, a[3] .. field:sub(#prefix), call('hget', claim, field)) end
+    end
+    return reply`,
+  // The relay's own command, for the `KEYS` that may be due. It returns those that have expired.
+  'counterpoint.expire': `
+    local expired = {}
+    for _, key in ipairs(KEYS) do
+      local at = call('pexpiretime', key) - shift
+      if at > -shift and at < now then call('del', key) table.insert(expired, key)
+      elseif at > -shift then noteDeadline(key, at) end
+      for _, field in ipairs(kinds:find(' hpexpire=') and call('type', key).ok == 'hash' and call('hkeys', key) or {}) do
+        at = call('hpexpiretime', key, 'fields', 1, field)[1] - shift
+        if at > -shift and at < now then call('hdel', key, field) elseif at > -shift then noteDeadline(key, at) end
+      end
+      if input.awaited[key] then writes = 2 end
+    end
+    return expired`,
+
+  xadd: `
+    local i = 3
+    while xaddOptions[lower(a[i])] do i = i + xaddOptions[lower(a[i])] + ((a[i + 1] == '~' or a[i + 1] == '=') and 1 or 0) end
+    if a[i] ~= '*' then return call(unpack(a)) end
+    a[i] = format(now) .. '-*'
+    local reply = redis.pcall(unpack(a))
+    if type(reply) ~= 'table' then return reply end
+    if reply.err:find('smaller') then
+      local info = call('xinfo', 'stream', a[2])
+      a[i] = info[find(info, 'last-generated-id', 1) + 1]:match('%d+') .. '-*'
+    end
+    return call(unpack(a))`,
+  xreadgroup: `
+    local streams = find(a, 'streams', 5) or #a
+    if (find(a, 'claim', 5) or streams) < streams then refuse('XREADGROUP with CLAIM') end
+    local reply, group = call(unpack(a)), find(a, 'group', 2)
+    for i = streams + 1, (streams + #a) / 2 do stamp(a[i], a[group + 1], 'seen ' .. a[group + 2]) end
+    for _, stream in ipairs(reply or {}) do stampEntries(stream[1], a[group + 1], a[group + 2], stream[2]) end
+    return reply`,
+  xclaim: `
+    if not isInteger(a[5]) then return call(unpack(a)) end
+    local words, i, at = {name, a[2], a[3], a[4], 0, '0-0'}, 6, now
+    while a[i] and tostring(a[i]):find('^%d') do
+      local pending = call('xpending', a[2], a[3], a[i], a[i], 1)[1]
+      if not pending or isDeleted(a[2], pending[1]) or idle(a[2], a[3], pending[1]) >= tonumber(a[5]) then table.insert(words, a[i]) end
+      i = i + 1
+    end
+    for j = i, #a do
+      local option, amount = lower(a[j]), tonumber(a[j + 1] or '')
+      at = amount and (option == 'idle' and now - amount or option == 'time' and amount) or at
+      table.insert(words, a[j])
+    end
+    local reply = call(unpack(words))
+    stampEntries(a[2], a[3], a[4], reply, at >= 0 and math.min(at, now))
+    return reply`,
+  xautoclaim: `
+    local option = find(a, 'count', 7)
+    local count = tonumber(option and a[option + 1] or 100)
+    if not isInteger(a[5]) or not count or count < 1 then return call(unpack(a)) end
+    local pending, ids, deleted, i = call('xpending', a[2], a[3], a[6], '+', format(10 * count + 1)), {'0-0'}, {}, 1
+    while pending[i] and i <= 10 * count and #ids <= count do
+      local id = pending[i][1]
+      if isDeleted(a[2], id) then table.insert(deleted, id) end
+      if deleted[#deleted] == id or idle(a[2], a[3], id) >= tonumber(a[5]) then table.insert(ids, id) end
+      i = i + 1
+    end
+    if find(a, 'justid', 7) then table.insert(ids, 'justid') end
+    local claimed = call('xclaim', a[2], a[3], a[4], 0, unpack(ids))
+    stampEntries(a[2], a[3], a[4], claimed)
+    return {pending[i] and pending[i][1] or '0-0', claimed, deleted}`,
+  xpending: `
+    local least, count = 0, math.huge
+    if lower(a[4]) == 'idle' and isInteger(a[5]) and isInteger(a[8]) then least, count, a[5], a[8] = tonumber(a[5]), tonumber(a[8]), 0, 2147483647 end
+    local reply, kept = call(unpack(a)), {}
+    if #a == 3 then return reply end
+    for _, row in ipairs(reply) do
+      row[3] = idle(a[2], a[3], row[1])
+      if row[3] >= least and #kept < count then table.insert(kept, row) end
+    end
+    return kept`,
+  xgroup: `
+    local reply = call(unpack(a))
+    if lower(a[2]) == 'createconsumer' and reply == 1 then stamp(a[3], a[4], 'seen ' .. a[5]) end
+    return reply`,
+  xinfo: `
+    if lower(a[2]) == 'stream' and a[4] then refuse('XINFO STREAM with FULL') end
+    local reply = call(unpack(a))
+    for _, row in ipairs(lower(a[2]) == 'consumers' and reply or {}) do
+      row[6] = idle(a[3], a[4], 'seen ' .. row[2])
+      if row[8] and row[8] >= 0 then row[8] = idle(a[3], a[4], 'active ' .. row[2]) end
+    end
+    return reply`,
+  object: `
+    if lower(a[2]) == 'idletime' or lower(a[2]) == 'freq' then refuse('OBJECT ' .. a[2]:upper()) end
+    return call(unpack(a))`,
+
+  'keys smembers sinter sunion sdiff': `
+    local reply = call(unpack(a))
+    return name == 'smembers' and call('object', 'encoding', a[2]) == 'intset' and reply or sort(reply, 1)`,
+  'hgetall hkeys hvals': `
+    local reply = call(unpack(a))
+    if call('object', 'encoding', a[2]) ~= 'hashtable' then return reply end
+    if name ~= 'hvals' then return sort(reply, name == 'hkeys' and 1 or 2) end
+    for i, field in ipairs(sort(call('hkeys', a[2]), 1)) do reply[i] = call('hget', a[2], field) end
+    return reply`,
+  'scan sscan hscan zscan': `
+    local cursor, all = name == 'scan' and 2 or 3, {}
+    if isInteger(a[cursor]) then a[cursor] = '0' end
+    repeat
+      local page = call(unpack(a))
+      a[cursor] = page[1]
+      for _, item in ipairs(page[2]) do table.insert(all, item) end
+    until page[1] == '0'
+    return {'0', sort(all, name:find('^[hz]') and not lower(a[#a]):find('^no[vs]%a+es$') and 2 or 1)}`,
+  'randomkey spop srandmember hrandfield zrandmember': `
+    if name == 'spop' and (a[4] or a[3] and (tonumber(a[3]) or -1) < 0) then return call(unpack(a)) end
+    if name == 'spop' then a[1] = 'srandmember' end
+    call(unpack(a))
+    local all = name == 'randomkey' and call('keys', '*') or name == 'zrandmember' and call('zrange', a[2], 0, -1)
+      or call(name == 'hrandfield' and 'hkeys' or 'smembers', a[2])
+    local count, picked = tonumber(a[3] or 1), {}
+    all = sort(all, 1)
+    for _ = 1, math.abs(count) do
+      if #all == 0 then break end
+      local i = random(#all)
+      table.insert(picked, all[i])
+      if a[4] then table.insert(picked, (call(name == 'hrandfield' and 'hget' or 'zscore', a[2], all[i]))) end
+      if name == 'spop' then call('srem', a[2], all[i]) end
+      if count > 0 then all[i] = all[#all] all[#all] = nil end
+    end
+    return a[3] and picked or picked[1] or false`,
+  dbsize: "return call('dbsize') - 1",
+  'flushdb flushall': `
+    local saved = call('dump', claim) or refuse(name:upper() .. ' after another client had emptied the database')
+    call('flushdb')
+    writes = 2
+    return call('restore', claim, 0, saved)`,
+
+  'publish spublish': `
+    local before = #messages
+    for i, one in ipairs(input.subscriptions) do
+      local isPattern = one[1] == 'psubscribe'
+      if (one[1] == 'ssubscribe') == (name == 'spublish') and (isPattern and matches(one[2], a[2]) or not isPattern and one[2] == a[2]) then
+        table.insert(messages, {i - 1, a[2], tostring(a[3])})
+      end
+    end
+    return #messages - before`,
+  pubsub: `
+    local what, counts, names, reply = lower(a[2]), {}, {}, {}
+    local kind = what == 'numpat' and 'psubscribe' or what:find('^shard') and 'ssubscribe' or 'subscribe'
+    for _, one in ipairs(input.subscriptions) do
+      if one[1] == kind then counts[one[2]] = (counts[one[2]] or 0) + 1 end
+      if one[1] == kind and matches(a[3] or '*', one[2]) then table.insert(names, one[2]) end
+    end
+    if what == 'numpat' then return #sort(names, 1) elseif what:find('channels$') then return sort(names, 1) end
+    if not what:find('numsub$') then return call(unpack(a)) end
+    for i = 3, #a do reply[2 * i - 5], reply[2 * i - 4] = a[i], counts[a[i]] or 0 end
+    return reply`,
+}
+
+const translated: ReadonlySet<string> = new Set(Object.keys(translations).join(' ').split(' '))
+
+/** Returns whether a plain command must be sent as `commandScript`. */
+export function needsScript(name: string, args: readonly string[]): boolean {
+  if (name === 'set') return args.length > 3
+  if (name === 'xinfo') return args.length > 2
+  return translated.has(name)
+}
+
+/** Performs the command that its arguments are. */
+export const commandScript = 'return redis.pcall(unpack(ARGV))'
+
+/** Returns a script that calls the function of a library that its first argument names. Without one, it lists the functions and their flags. */
+export function writeFunctionScript(library: string): string {
+  return `local registered = {} function redis.register_function(name, callback)
+      table.insert(registered, type(name) == 'table' and name or {function_name = name, callback = callback}) end;
+    (function(registered, KEYS, ARGV, ...) `
+    .replace(/\s+/g, ' ')
+    .concat(
+      library.replace(/^#!.*/, ''),
+      `
+    end)()
+    local wanted, rows = table.remove(ARGV), {}
+    for i, one in ipairs(registered) do
+      if one.function_name == wanted then return one.callback(KEYS, ARGV) end
+      rows[i] = {one.function_name, one.flags or {}}
+    end
+    return rows`,
+    )
+}
+
+/** Returns a function that wraps scripts. The script comes first, so that it keeps its line numbers and sees none of the wrapper's variables. */
+export function createWrapper(claim: string, commands: ReadonlyMap<string, CommandFacts>): (source: string) => string {
+  // Each command's kind is r if it reads, w if it writes and x if it is refused. It is in upper case if the command is translated.
+  const kinds = [...commands, ['counterpoint.expire', { access: 'write' }] as const].map(([name, { access }]) => {
+    if (translated.has(name)) return ` ${name}=${access === 'write' || name.startsWith('flush') ? 'W' : 'R'}`
+    return ` ${name}=${access !== 'none' ? access[0] : /^(ping|echo)$/.test(name) ? 'r' : 'x'}`
+  })
+  const branches = Object.entries(translations).map(
+    ([names, code]) => `if name == '${names.replaceAll(' ', "' or name == '")}' then ${code} end`,
+  )
+  const wrapper = `
+end
+local input, claim, kinds, shift = cjson.decode(table.remove(ARGV)), '${claim}', '${kinds.sort().join('')}', 1e13
+local call, now, seed, version, writes, deadlines, messages, refused = redis.call, input.now, input.seed, 2, 0, {}, {}
+local units = {ex = 1000, px = 1, exat = 1000, pxat = 1}
+local xaddOptions = {nomkstream = 1, keepref = 1, delref = 1, acked = 1, maxlen = 2, minid = 2, limit = 2}
+local function refuse(what) refused = refused or what error(what) end
+local function lower(word) return tostring(word):lower() end
+local function format(number) return string.format('%.0f', number) end
+local function isInteger(word) return type(word) == 'number' and word % 1 == 0 or word == '0' or tostring(word):find('^%-?[1-9]%d*$') end
+local function find(words, option, from) for i = from, #words do if lower(words[i]) == option then return i end end end
+local function random(low, high)
+  seed = seed * 48271 % 2147483647
+  if not high then low, high = low and 1, low end
+  return low and low + math.floor(seed / 2147483647 * (high - low + 1)) or seed / 2147483647
+end
+-- Returns the expiry time for the server, and the virtual one.
+local function store(amount, unit, isAbsolute)
+  local at = amount * unit + (isAbsolute and 0 or now)
+  return at > now and format(at + shift) or '1', at
+end
+-- The server deletes a key whose time has passed only when a command touches it.
+local function noteDeadline(key, at)
+  if at <= now then call('exists', key) end
+  if at < 2 ^ 53 then table.insert(deadlines, {tostring(key), at}) end
+end
+local function stamp(key, group, what, at) call('hset', claim, key .. '\\0' .. group .. '\\0' .. what, format(at or now)) end
+local function idle(key, group, what) return math.max(0, now - (call('hget', claim, key .. '\\0' .. group .. '\\0' .. what) or now)) end
+local function stampEntries(key, group, consumer, entries, at)
+  stamp(key, group, 'seen ' .. consumer)
+  if #entries > 0 then stamp(key, group, 'active ' .. consumer) end
+  for _, entry in ipairs(entries) do stamp(key, group, type(entry) == 'table' and entry[1] or entry, at) end
+end
+local function isDeleted(key, id) return #call('xrange', key, id, id) == 0 end
+-- Sorts single items or pairs, and drops repetitions and the claim.
+local function sort(items, step)
+  local names, values, sorted = {}, {[claim] = true}, {}
+  for i = 1, #items, step do
+    if not values[items[i]] then values[items[i]], names[#names + 1] = items[i + step - 1], items[i] end
+  end
+  table.sort(names)
+  for i, name in ipairs(names) do sorted[step * i], sorted[step * (i - 1) + 1] = values[name], name end
+  return sorted
+end
+local function matches(glob, text)
+  local isInSet = false
+  return text:find('^' .. glob:gsub('(\\\\?)(.)', function(escape, char)
+    local special = escape == '' and (isInSet and {[']'] = ']', ['^'] = '^', ['-'] = '-'} or {['*'] = '.*', ['?'] = '.', ['['] = '['})[char]
+    if special == '[' or special == ']' then isInSet = special == '[' end
+    return special or char:gsub('%p', '%%%0')
+  end) .. (isInSet and ']$' or '$'))
+end
+local function translate(name, a)
+${branches.join('\n')}
+end
+-- Translations work in RESP 2.
+local function translateInResp3(name, a)
+  local isSet = name:find('^s[midu]') and not name:find('^sp') or name == 'spop' and a[3]
+  if name == 'xinfo' or name == 'xreadgroup' or name:find('^[hz]rand') and a[4] then refuse(name:upper() .. ' after redis.setresp(3)') end
+  redis.setresp(2)
+  local ok, reply = pcall(translate, name, a)
+  redis.setresp(3)
+  if not ok then error(reply, 0) elseif not isSet and name ~= 'hgetall' then return reply or nil end
+  local items = {}
+  for i = 1, #reply, isSet and 1 or 2 do items[reply[i]] = isSet and true or reply[i + 1] end
+  return {[isSet and 'set' or 'map'] = items}
+end
+local function toError(thrown)
+  local message = type(thrown) == 'table' and thrown.err or tostring(thrown)
+  return {err = message:find('^%u+ ') and message or 'ERR ' .. message}
+end
+local known, isAwaited = {}, next(input.awaited)
+local function perform(send, word, ...)
+  local kind = known[word or '']
+  if not kind then
+    local _, last = kinds:find(' ' .. lower(word) .. '=', 1, true)
+    kind = last and kinds:sub(last + 1, last + 1) or 'r'
+    known[word or ''] = kind
+  end
+  if kind == 'x' then refuse(word:upper()) end
+  if kind == 'w' or kind == 'W' then
+    if input.isReadOnly then refuse(word:upper()) end
+    writes = math.max(writes, 1)
+    if isAwaited then for _, one in ipairs({...}) do if input.awaited[tostring(one)] then writes = 2 end end end
+  end
+  if kind == 'r' or kind == 'w' then return send(word, ...) end
+  local ok, reply = pcall(version == 2 and translate or translateInResp3, word:lower(), {word, ...})
+  if ok then return reply elseif send == call then error(toError(reply)) end
+  return toError(reply)
+end
+local api = setmetatable({
+  call = function(...) return perform(call, ...) end,
+  pcall = function(...) return perform(redis.pcall, ...) end,
+  setresp = function(number) redis.setresp(number) version = tonumber(number) end,
+}, {__index = redis})
+local seeded = setmetatable({random = random, randomseed = function(number) seed = math.floor(number) % 2147483646 + 1 end}, {__index = math})
+local function refuseLoad() refuse('loadstring') end
+local ok, reply = pcall(main, api, api, seeded, {clock = function() refuse('os.clock') end}, refuseLoad, refuseLoad,
+  setmetatable({redis = api, server = api, math = seeded}, {__index = _G}))
+if not ok then reply = toError(reply) end
+-- A nil would end the array, and false is null only in RESP 2.
+if reply == nil then redis.setresp(2) reply = false end
+return {reply, {writes, deadlines, messages, refused}}`
+  return (source) => {
+    const shebang = /^#![^\n]*\n/.exec(source)?.[0] ?? ''
+    return `${shebang}local function main(redis, server, math, os, load, loadstring, _G, ...) ${source.slice(shebang.length)}${wrapper}`
+  }
+}
