@@ -119,6 +119,15 @@ describe('imports', () => {
     expect(sources.flatMap((file) => misplacedImports(file, read(file)))).toEqual([])
   })
 
+  it('of counterpoint/histories reach neither the model checker nor lodash', { tags: 'slow' }, () => {
+    const loaded = new Set(['api/histories.ts'])
+    for (const file of loaded)
+      for (const [, path] of read(file).matchAll(/^(?:import|export) (?!type )[^'(=]*'(\..*)'$/gm))
+        loaded.add(normalize(join(dirname(file), path as string)))
+    expect(loaded).toContain('properties/linearizability/first-search.ts')
+    expect([...loaded].filter((file) => file.startsWith('checker/') || file === 'core/lodash.ts')).toEqual([])
+  })
+
   it('are documented in CONTRIBUTING.md according to the layer table', () => {
     const rows = [...read('CONTRIBUTING.md').matchAll(/^\| `(\w+)\/` \|.*\| ([^|]*) \|$/gm)]
     const documented = rows.map(([, folder, imports = ''], row) => {

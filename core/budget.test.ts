@@ -1,11 +1,22 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Budget, LimitReached, withinLimits } from './budget.ts'
+import { MemoryGauge } from './memory-gauge.ts'
 
 describe('a budget', () => {
   it('throws from spend only after many steps, and only when the time is up', () => {
     expect(withinLimits(() => new Budget({ seconds: 0 }).spend(1))).toEqual({ value: undefined })
     expect(withinLimits(() => new Budget({ seconds: 0 }).spend(1 << 21))).toEqual({ limit: 'time' })
     expect(withinLimits(() => new Budget({ seconds: 60 }).spend(1 << 21))).toEqual({ value: undefined })
+  })
+
+  it('reaches the memory limit for good once the heap is nearly full', () => {
+    const freeBytes = vi.spyOn(MemoryGauge.prototype, 'freeBytes').mockReturnValue(-1)
+    onTestFinished(() => freeBytes.mockRestore())
+    const budget = new Budget()
+    // The clock of the tests advances with each read, and the heap is measured only now and then.
+    const limits = Array.from({ length: 100 }, () => budget.exhausted())
+    expect([limits.at(-1), freeBytes.mock.calls.length]).toEqual(['memory', 1])
+    expect(withinLimits(() => budget.requireTime())).toEqual({ limit: 'memory' })
   })
 
   it('accumulates small step counts until a clock check is due', () => {

@@ -24,6 +24,8 @@ export class EventOrder {
   #latestMisnamedTime = Number.NEGATIVE_INFINITY
   /** The first event without a time. */
   #firstWithoutTime: RawEvent | null = null
+  /** Caches `timeless`, because creating an error is slow. */
+  #timeless: HistoryError | null = null
   /** The first event that is out of chronological order. */
   #firstOutOfOrder: RawEvent | null = null
 
@@ -87,7 +89,8 @@ export class EventOrder {
     if (this.#firstWithoutTime === null) return null
     const { name } = this.#firstWithoutTime.misnamed?.time ?? {}
     const remedy = name === undefined ? 'add a time to every event' : `rename ${quoted(name)} to time`
-    return this.#refuse(this.#firstWithoutTime, `found an event without a time; ${remedy}`)
+    this.#timeless ??= this.#refuse(this.#firstWithoutTime, `found an event without a time; ${remedy}`)
+    return this.#timeless
   }
 
   #addMisnamed(raw: RawEvent): void {

@@ -1,9 +1,12 @@
+import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { Value } from '../../core/value.ts'
 import { keyValueWithEmptyAsMissing } from '../empty-as-missing.ts'
 import { isObserving } from '../linearizability/machine.ts'
 import { operationsOf } from '../operation.ts'
 import type { Spec } from '../spec.ts'
+import { histories } from '../testing/histories.ts'
+import { untimed } from '../testing/workloads.ts'
 import { specs } from './index.ts'
 
 /** The updates of the built-in specifications that may be refused, apart from those whose refusal reveals something about the state. */
@@ -39,4 +42,13 @@ it.each(refusable)('%s knows that a refused %s changes nothing, whether it fails
     expect(isKnownRefusal(spec, f, input, 'ok', false)).toBe(true)
     expect(isKnownRefusal(spec, f, input, 'ok', true)).toBe(false)
   }
+})
+
+it('treats every built-in update that returns false in generated histories as an observer', () => {
+  const unknown = new Set<string>()
+  // The refusals of the other specifications can reveal a balance or a tag.
+  for (const object of untimed.filter(({ spec }) => !spec.failuresChange))
+    for (const operation of fc.sample(histories(object, { processes: 2, ticks: 40, changes: 0 }), { seed: 1, numRuns: 20 }).flat())
+      if (operation.output === false && !isObserving(operation, object.spec)) unknown.add(`${object.spec.name}: ${operation.f}`)
+  expect([...unknown]).toEqual([])
 })

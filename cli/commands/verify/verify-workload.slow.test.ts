@@ -305,7 +305,9 @@ describe('verify of workloads', () => {
     ['long-fork', 'long-fork.edn', 1],
   ])(`checks the published %s history %s and exits with %i${skipNote}`, async (model, name, expected) => {
     const path = locateUpstream('elle-cli', `histories/jepsen/${name}`)
-    const { status, stdout } = await verify(path, '--model', model, '--level', 'invariant')
+    // The histories of counters have no read.
+    const accept = model === 'counter' ? ['--accept', 'no-reads'] : []
+    const { status, stdout } = await verify(path, '--model', model, '--level', 'invariant', ...accept)
     expect(status).toBe(expected)
     expect(stdout).toContain(`the ${model} invariant ${expected === 0 ? 'holds' : 'is violated'}:`)
   })
