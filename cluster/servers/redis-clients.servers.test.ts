@@ -5,6 +5,7 @@ import { Redis } from 'ioredis'
 import { createClient } from 'redis'
 import { expect, it } from 'vitest'
 import { encodeRequest } from '../../servers/wire/resp.ts'
+import type { Untyped } from '../disk.ts'
 import { describeServer, redisProducts, runOnNode } from './testing/redis-servers.ts'
 
 // A line is a command. `2>` selects another connection, and `&` does not wait for the reply. Quotes enclose a word.
@@ -38,43 +39,54 @@ const conversations = {
     xreadgroup group none a streams s >; xinfo groups s; xadd s 9000000000000-5 f v; xadd s maxlen = 1 * f *; xadd none nomkstream * f v; 2> & xreadgroup group g a block 0 streams s >`,
 }
 
-function parse(text) {
+function parse(text: string) {
   return text.split(/; |\n/).map((line) => {
-    const words = line.match(/"[^"]*"|\S+/g).map((word) => word.replace(/^"|"$/g, '').replaceAll('\\n', '\n'))
-    const connection = words[0].endsWith('>') ? Number.parseInt(words.shift(), 10) - 1 : 0
+    const words = (line.match(/"[^"]*"|\S+/g) ?? []).map((word) => word.replace(/^"|"$/g, '').replaceAll('\\n', '\n'))
+    const connection = words[0]?.endsWith('>') ? Number.parseInt(words.shift() as string, 10) - 1 : 0
     return { connection, waits: words[0] !== '&', words: words.filter((word) => word !== '&') }
   })
 }
 
 // The server adds a script's position to its errors, and Valkey has its own words for a nested MULTI.
-const normalize = (text) =>
+const normalize = (text: string) =>
   text.replace(/ script: (\w+, )?on @user_\w+:\d+\./g, '').replace(/Command 'multi' not allowed.*/, 'MULTI calls can not be nested')
 
-const clients = {
+interface Client {
+  send(words: string[]): Promise<unknown>
+  listen(log: unknown[]): Promise<void>
+  close(): void
+}
+type OpenClient = (node: Untyped, url: string, version: number) => Promise<Client>
+
+const clients: Record<'ioredis' | 'node-redis', OpenClient> = {
   ioredis: async (node, url, protocol) => {
     const redis = new node.Redis(url, { protocol })
     await redis.ping()
-    const listen = async (log) => {
-      redis.on('message', (...event) => log.push(event)).on('pmessage', (...event) => log.push(event))
+    const listen = async (log: unknown[]) => {
+      redis.on('message', (...event: unknown[]) => log.push(event)).on('pmessage', (...event: unknown[]) => log.push(event))
       log.push(await redis.subscribe('news', 'other'), await redis.psubscribe('n[a-f]w?', 'x.*'))
     }
     return { send: (words) => redis.call(...words), listen, close: () => redis.disconnect() }
   },
   'node-redis': async (node, url, RESP) => {
     const redis = await node.createClient({ url, RESP }).connect()
-    const listen = async (log) => {
-      await redis.subscribe(['news', 'other'], (...event) => log.push(event))
-      await redis.pSubscribe(['n[a-f]w?', 'x.*'], (...event) => log.push(event))
+    const listen = async (log: unknown[]) => {
+      await redis.subscribe(['news', 'other'], (...event: unknown[]) => log.push(event))
+      await redis.pSubscribe(['n[a-f]w?', 'x.*'], (...event: unknown[]) => log.push(event))
     }
     return { send: (words) => redis.sendCommand(words), listen, close: () => redis.destroy() }
   },
 }
 
-async function converse(node, url, open, version, text) {
-  const connections = [await open(node, url, version), await open(node, url, version), await open(node, url, version)]
+async function converse(node: Untyped, url: string, open: OpenClient, version: number, text: string) {
+  const connections: [Client, Client, Client] = [
+    await open(node, url, version),
+    await open(node, url, version),
+    await open(node, url, version),
+  ]
   const log = []
   for (const { connection, waits, words } of parse(text)) {
-    const reply = connections[connection].send(words).catch((error) => `error: ${normalize(error.message)}`)
+    const reply = (connections[connection] as Client).send(words).catch((error) => `error: ${normalize(error.message)}`)
     log.push(reply.then((value) => `${words.join(' ')} -> ${JSON.stringify(value)}`))
     if (waits) await reply
     // A command that the server has read before this round trip has blocked by its end.
@@ -86,11 +98,11 @@ async function converse(node, url, open, version, text) {
 }
 
 /** Returns the bytes that answer a pipeline. */
-async function pipe(node, url, version, text) {
+async function pipe(node: Untyped, url: string, version: number, text: string) {
   const { hostname, port } = new URL(url)
   const socket = node.connect(Number(port || 6379), hostname)
   const lines = parse(`hello ${version}; echo start; ${text}; quit`)
-  socket.write(Buffer.concat(lines.map(({ words: [name, ...args] }) => encodeRequest(name, args))))
+  socket.write(Buffer.concat(lines.map(({ words: [name = '', ...args] }) => encodeRequest(name, args))))
   let received = ''
   for await (const chunk of socket) received += chunk
   return normalize(received.slice(received.indexOf('start'))).split('\r\n')
@@ -98,14 +110,14 @@ async function pipe(node, url, version, text) {
 
 for (const product of Object.keys(redisProducts))
   describeServer(product, (locate) => {
-    async function compare(talk) {
+    async function compare(talk: (node: Untyped, url: string) => Promise<unknown[]>) {
       const admin = new Redis(locate(0))
       await admin.flushdb().finally(() => admin.disconnect())
       const direct = await talk({ Redis, createClient, connect, sleep }, locate(0))
       expect(await runOnNode({ server: locate(1) }, (node) => talk(node, 'redis://db'))).toEqual(direct)
       expect(direct.length).toBeGreaterThan(5)
     }
-    const variants = Object.keys(clients).flatMap((client) => [2, 3].map((version) => [client, version] as const))
+    const variants = (['ioredis', 'node-redis'] as const).flatMap((client) => [2, 3].map((version) => [client, version] as const))
 
     for (const [topic, text] of Object.entries(conversations)) {
       it.each(variants)(`%s in RESP %i gets the server's replies on ${topic}`, (client, version) =>
@@ -126,7 +138,7 @@ for (const product of Object.keys(redisProducts))
     it.each(variants)("%s in RESP %i gets the server's messages", (client, version) =>
       compare(async (node, url) => {
         const [listener, speaker] = [await clients[client](node, url, version), await clients[client](node, url, version)]
-        const [heard, replies] = [[], []]
+        const [heard, replies]: [unknown[], unknown[]] = [[], []]
         await listener.listen(heard)
         const text = `publish news 1; publish xyz 2; publish x.z 3; eval "return redis.call('publish', 'newt', 4)" 0; multi; publish other 5; exec; pubsub numsub news none; pubsub numpat; pubsub channels o*`
         for (const { words } of parse(text)) replies.push(await speaker.send(words))
