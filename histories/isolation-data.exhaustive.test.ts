@@ -35,10 +35,10 @@ describe('published histories of transactions', () => {
 
   for (const entry of registers)
     testHistories(entry.file, [entry], () => {
-      const { levels = {} } = entry
+      const { levels = {}, accept = [] } = entry
       const { table } = withHistory(entry, readTransactionsFile)
       const asked = Object.keys(levels).map((name) => names[name] as IsolationLevel)
-      const result = verifyIsolation(table, { levels: asked })
+      const result = verifyIsolation(table, { levels: asked, accept })
       for (const [name, expected] of Object.entries(levels)) {
         const found = result.levels.find(({ level }) => level === names[name])?.verdict
         // Some files have no verified verdict, but must still be decided.

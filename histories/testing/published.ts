@@ -34,6 +34,8 @@ export interface PublishedHistory {
   readonly fail?: 'did-not-happen'
   readonly fail_cas?: 'observed-mismatch'
   readonly nil_read?: string
+  /** The gaps of a valid history that tests nothing, such as one without reads. */
+  readonly accept?: readonly string[]
 }
 
 export const published: readonly PublishedHistory[] = readManifest<Omit<PublishedHistory, 'file'>>(
