@@ -4,29 +4,39 @@ import { join } from 'node:path'
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { checkCluster } from '../../api/cluster.ts'
-import { postgresPrograms, startPostgres } from '../../servers/postgres/postgres-server.ts'
+import { counter } from '../../api/histories.ts'
+import { type PostgresPrograms, postgresPrograms, startPostgres } from '../../servers/postgres/postgres-server.ts'
 import { ServerSandbox } from '../../servers/server-sandbox.ts'
 import { addedRemedy, findFaultyPostgres, newerPostgres } from '../../servers/testing/added-servers.ts'
+import type { Untyped } from '../disk.ts'
+import type { PlannedFault } from '../engine/plan.ts'
+import type { ClusterProgram } from '../programs/options.ts'
 import { checkPlan } from '../testing/check.ts'
 import { createProject } from '../testing/project.ts'
-import { scenarios, schema } from './testing/postgres-scenarios.mjs'
 
-const crash = { kind: 'crash', effects: 0, lagMs: 0, links: 'all', offset: 0, direction: 'both', rate: 1, amountMs: 0 }
+const scenarioFile = join(import.meta.dirname, 'testing/postgres-scenarios.mjs')
+const { scenarios, schema } = await import(scenarioFile)
+const crash = { kind: 'crash', effects: 0, lagMs: 0, links: 'all', offset: 0, direction: 'both', rate: 1, amountMs: 0 } as const
 const poolHeader = `import pg from 'pg'
   const pool = new pg.Pool({ connectionString: 'postgres://app@db/app' }).on('error', () => {}).on('connect', (client) => client.on('error', () => {}))
   const query = async (sql) => (await pool.query(sql)).rows
   const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms))`
 
-async function runSql(url, sql) {
+async function runSql(url: string, sql: string) {
   const client = new pg.Client(url)
   await client.connect()
   return (await client.query(sql).finally(() => client.end())).rows
 }
 
 /** Makes one call on one node, and returns its result. */
-async function callOnce(entry, db, run, { seed = 1, faults = [] } = {}) {
-  let outcome: object | undefined
-  const main = async (node) => {
+async function callOnce(
+  entry: string,
+  db: ClusterProgram,
+  run: (node: Untyped) => Promise<unknown>,
+  { seed = 1, faults = [] as PlannedFault[] } = {},
+) {
+  let outcome: Untyped
+  const main = async (node: Untyped) => {
     outcome = await run(node).then(
       (value) => ({ value }),
       (error) => ({ error }),
@@ -44,7 +54,7 @@ async function callOnce(entry, db, run, { seed = 1, faults = [] } = {}) {
   return outcome.value
 }
 
-function evaluate(body, db, settings) {
+function evaluate(body: string, db: ClusterProgram, settings = {}) {
   const entry = createProject({ 'app.mjs': `${poolHeader}\nexport async function main() { ${body} }` })('app.mjs')
   return callOnce(entry, db, (node) => node.main(), settings)
 }
@@ -63,18 +73,20 @@ for (const [name, programs] of versions)
       (await runSql(server, "select datname from pg_database where datname !~ '^(template|postgres|direct)'")).length
     beforeAll(async () => {
       sandbox = new ServerSandbox('relay')
-      server = `postgres://postgres@127.0.0.1:${(await startPostgres(sandbox, programs, ['deadlock_timeout=1s'])).port}/postgres`
+      server = `postgres://postgres@127.0.0.1:${(await startPostgres(sandbox, programs as PostgresPrograms, ['deadlock_timeout=1s'])).port}/postgres`
     })
     afterAll(() => sandbox.close())
 
-    it.each(Object.keys(scenarios).map((title, i) => [title, i]))('gives the results of a direct connection for %s', async (title, i) => {
-      await runSql(server, `create database direct${i}`)
-      const direct = server.replace(/postgres$/, `direct${i}`)
-      await runSql(direct, schema)
-      const entry = join(import.meta.dirname, 'testing/postgres-scenarios.mjs')
-      const relayed = await callOnce(entry, { server, prepare: schema }, (node) => node.scenarios[title]('postgres://app@db/app'))
-      expect(JSON.parse(JSON.stringify(relayed))).toEqual(JSON.parse(JSON.stringify(await scenarios[title](direct))))
-    })
+    it.each(Object.keys(scenarios).map((title, i) => [title, i] as const))(
+      'gives the results of a direct connection for %s',
+      async (title, i) => {
+        await runSql(server, `create database direct${i}`)
+        const direct = server.replace(/postgres$/, `direct${i}`)
+        await runSql(direct, schema)
+        const relayed = await callOnce(scenarioFile, { server, prepare: schema }, (node) => node.scenarios[title]('postgres://app@db/app'))
+        expect(JSON.parse(JSON.stringify(relayed))).toEqual(JSON.parse(JSON.stringify(await scenarios[title](direct))))
+      },
+    )
 
     it('reads the virtual clock in statements, defaults, functions, views and triggers, and in the rows of prepare', async () => {
       const stored = `create table t (a timestamptz default now(), b timestamptz default current_timestamp, c timestamp(3) default localtimestamp(3), d timestamptz);
@@ -105,12 +117,12 @@ for (const [name, programs] of versions)
     })
 
     it('draws the same random numbers for a seed in every check, and others for another seed', async () => {
-      const prepare = (url) =>
+      const prepare = (url: string) =>
         runSql(
           url,
           `create extension pgcrypto; create extension "uuid-ossp"; create table t as select gen_random_uuid() a, random() b, ${Math.random()} c, ${Date.now()} d`,
         )
-      const draw = (seed) =>
+      const draw = (seed: number) =>
         evaluate(
           "return query('select *, random(), gen_random_uuid(), uuid_generate_v4(), gen_random_bytes(20) from t')",
           { server, prepare },
@@ -139,7 +151,8 @@ for (const [name, programs] of versions)
           await query("create database app"); await query('delete from item; insert into log values (1)')
           if (Math.random() < 0.3) await query('create table added ()')`,
       })('app.mjs')
-      const isFresh = ({ app }) => app.every(({ seen }) => JSON.stringify(seen) === '[[{"nextval":"1","count":"3","to_regclass":null}],[]]')
+      const isFresh = ({ app }: Untyped) =>
+        app.every(({ seen }: Untyped) => JSON.stringify(seen) === '[[{"nextval":"1","count":"3","to_regclass":null}],[]]')
       const db = { server, prepare: `${schema}; create sequence ids; create table log (n int)` }
       await checkCluster({ programs: { app: { entry }, db }, always: { isFresh }, faults: [], runs: 12, quiet: true })
       expect(await listDatabases()).toBe(0)
@@ -161,7 +174,9 @@ for (const [name, programs] of versions)
     it('stays within its scratch database, and explains what it refuses', async () => {
       const bystander = new pg.Client(server)
       await bystander.connect()
-      const killed = await evaluate(`return query('select pg_terminate_backend(${bystander.processID}) killed')`, { server })
+      const killed = await evaluate(`return query('select pg_terminate_backend(${Reflect.get(bystander, 'processID')}) killed')`, {
+        server,
+      })
       expect([killed, (await bystander.query('select 1')).rowCount]).toEqual([[{ killed: false }], 1])
       await bystander.end()
       await expect(evaluate("await query('do $$ begin create role x; end $$')", { server })).rejects.toThrow(
@@ -177,14 +192,14 @@ for (const [name, programs] of versions)
       await expect(evaluate('', { server, observe: 'table jbo' })).rejects.toThrow(
         'programs.db.observe fails: relation "jbo" does not exist',
       )
-      const prepare = (url) => runSql(url, "create table t as select current_timestamp - interval '1 h' due")
+      const prepare = (url: string) => runSql(url, "create table t as select current_timestamp - interval '1 h' due")
       await expect(evaluate('', { server, prepare })).rejects.toThrow('public.t.due holds a time near the real date')
       expect(await listDatabases()).toBe(0)
     })
   })
 
 describe.skipIf(postgresPrograms() === null)(`a private server${postgresPrograms() === null ? ` (skipped: ${addedRemedy})` : ''}`, () => {
-  const createCounter = (lock) => {
+  const createCounter = (lock: string) => {
     const source = `${poolHeader}
       export const read = async () => (await query('select n from item where id = 1'))[0].n
       export async function increment() {
@@ -202,15 +217,14 @@ describe.skipIf(postgresPrograms() === null)(`a private server${postgresPrograms
       app: { entry: createProject({ 'app.mjs': source })('app.mjs'), count: 3 },
       db: { server: 'postgres', prepare: schema },
     }
-    return { programs, calls: { increment: (node) => node.increment(), read: (node) => node.read() }, quiet: true }
+    return { programs, calls: { increment: (node: Untyped) => node.increment(), read: (node: Untyped) => node.read() }, quiet: true }
   }
 
   it('shows a lost update with its statements, repeats it from its replay string, and passes its fix', { tags: 'smoke' }, async () => {
-    const { counter } = await import('../../api/histories.ts')
     const options = { ...createCounter(''), linearizable: counter, runs: 200 }
     const { message, replay } = await checkCluster(options).catch((error) => error)
     expect(message).toMatch(/^linearizable is violated.*sends to db: update item set n = 1 where id = 1.*UPDATE 1/s)
-    const withoutTimes = (text) => text.replace(/[\d.]+ m?s$/gm, '')
+    const withoutTimes = (text: string) => text.replace(/[\d.]+ m?s$/gm, '')
     expect(withoutTimes((await checkCluster({ ...options, replay }).catch((error) => error)).message)).toBe(withoutTimes(message))
     expect(await checkCluster({ ...createCounter('for update'), linearizable: counter, runs: 30 })).toMatchObject({
       warnings: [],
@@ -245,7 +259,7 @@ describe.skipIf(postgresPrograms() === null)(`a private server${postgresPrograms
       db: { server: 'postgres', prepare: schema, observe: 'select sum(n) total from item' },
     }
     const plan = { seed: 1, nodes: 2, latencyMs: 1, quietMs: 6000, steps: [{ ...crash, node: 1, atMs: 20, durationMs: 30 }] }
-    const { message } = await checkPlan({ programs, always: { isZero: ({ db }) => db[0].state[0].total === 0 } }, plan).catch(
+    const { message } = await checkPlan({ programs, always: { isZero: ({ db }: Untyped) => db[0].state[0].total === 0 } }, plan).catch(
       (error) => error,
     )
     expect(message).toMatch(/^isZero is violated\n.* periodic steps omitted.*update item set n = 1/s)
