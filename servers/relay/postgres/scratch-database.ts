@@ -183,11 +183,11 @@ export class ScratchDatabase {
     this.#cleanups.unshift(drop, () => reaper.end())
   }
 
-  /** The relay finds deadlocks and ends timeouts in virtual time. The other settings make plans repeatable and commits quick. */
+  /** The relay finds deadlocks and ends timeouts in virtual time. The other settings make plans and statistics repeatable, and commits quick. */
   async #create(database: string, template: string): Promise<void> {
     await this.#admin.query(`create database ${database} template ${template}`)
     const settings = [
-      ...["deadlock_timeout = '24d'", "timezone = 'UTC'", 'synchronous_commit = off', 'jit = off', 'max_parallel_workers_per_gather = 0'],
+      ...["deadlock_timeout = '24d'", "timezone = 'UTC'", 'synchronous_commit = off', 'track_counts = off', 'jit = off', 'max_parallel_workers_per_gather = 0'],
       ...timeoutNames.map((name) => `${name} = 0`),
     ]
     const { rows } = await this.#admin.query<{ name: string }>('select lower(name) "name" from pg_settings')
