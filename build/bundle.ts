@@ -17,6 +17,7 @@ import { compilerNotice } from '../checker/wasm/bytes.ts'
 import { getOrMake } from '../core/get-or-make.ts'
 import { frameFolders } from '../core/package-folders.ts'
 import { addNotices, formatNoticeComment, formatNotices, locatePackage, packageListFile } from './notices.ts'
+import { pruneDeclarations } from './prune-declarations.ts'
 
 interface Manifest {
   readonly exports: Readonly<Record<string, string | { readonly default: string; readonly require?: unknown }>>
@@ -296,15 +297,11 @@ function compileDeclarations(): OutputFiles {
   const resolveImport = (from: string, specifier: string): string => posix.join(posix.dirname(from), specifier).replace(/\.[jt]s$/, '')
   const locateShared = (from: string, name: string): string => `${posix.relative(posix.dirname(from), `cjs/${name}`)}.js`
   const declarations: OutputFiles = new Map()
-  const reached = new Set(esmEntries)
-  for (const name of reached) {
-    const text = read(name)
+  for (const [name, text] of pruneDeclarations(esmEntries, read)) {
     const imports = text.match(specifiers) ?? []
-    for (const specifier of imports) {
-      if (specifier.startsWith('.')) reached.add(resolveImport(name, specifier))
-      else if (!specifier.startsWith('node:') && !(specifier in { ...manifest.dependencies, ...manifest.peerDependencies }))
+    for (const specifier of imports)
+      if (!/^(\.|node:)/.test(specifier) && !(specifier in { ...manifest.dependencies, ...manifest.peerDependencies }))
         throw new Error(`${name}.ts: its declarations import ${specifier}, which users do not have; mark those that use it @internal`)
-    }
     const isEntry = esmEntries.includes(name)
     if (!isEntry || cjsEntries.includes(name)) declarations.set(`cjs/${name}.d.ts`, text)
     if (!isEntry) continue
