@@ -26,6 +26,7 @@ import { reportedPackages } from './subjects/reported-packages.ts'
 import { serviceObjects, servicePrograms } from './subjects/services.ts'
 import { stores } from './subjects/stores.ts'
 import { systems } from './subjects/systems.ts'
+import { workerCases } from './subjects/workers.ts'
 import { workloads } from './subjects/workloads.ts'
 import { suiteCases } from './suite-cases.ts'
 import { listSystemCases } from './system-cases.ts'
@@ -43,6 +44,7 @@ const onNode: readonly CorpusCase[] = [
   ...replicas.flatMap(listReplicaCases),
   ...raftCases,
   ...replayed.flatMap(listReplayCases),
+  ...workerCases,
   ...editedModelCases,
   ...designCases,
   ...[...deepModelNames, 'scylla-lwt-read'].map(createModelCase),
