@@ -215,7 +215,7 @@ const kinds = {
   'real-clock': {
     of: 'Races',
     when: 'the calls depend on the clock of a server, which the search cannot advance',
-    remedy: "Pass the application's time to the server.",
+    remedy: "Use `checkCluster`, or pass the application's time to the server.",
   },
   'deferred-write': {
     of: 'Races',

@@ -18,6 +18,7 @@ import { SerialFailure } from './oracle/serial-orders.ts'
 import { ElapsedTimeError } from './oracle/serial-patterns.ts'
 import { describeRace, RaceError, type RaceFailure, type RaceReport, type RaceTimeline } from './report.ts'
 import { hasAdoptedWork, rawContext } from './scheduler/context.ts'
+import { DatabaseClock } from './scheduler/database-clock.ts'
 import type { ManagedRun, Run } from './scheduler/run.ts'
 import { createFakeTimersError } from './scheduler/runtime.ts'
 import type { SchedulingStrategy } from './scheduler/types.ts'
@@ -47,9 +48,12 @@ export async function searchForRaces(
   if (rawContext()?.call.run.phase === 'running' || rawContext()?.call.run.phase === 'setup')
     throw badOption('checkRaces cannot run inside another search')
   if ('clock' in setTimeout) throw createFakeTimersError()
-  const found = await (Object(given).operations === undefined
-    ? searchCalls(given as GivenRaceOptions, callerFiles)
-    : searchOperations(given as GivenOperationsOptions, callerFiles))
+  const databaseClock = new DatabaseClock()
+  const found = await databaseClock.repeatIfMixed<RaceSearchResult | RaceFailure>(() =>
+    Object(given).operations === undefined
+      ? searchCalls(given as GivenRaceOptions, callerFiles, databaseClock)
+      : searchOperations(given as GivenOperationsOptions, callerFiles, databaseClock),
+  )
   if (!('timelines' in found)) return found
   if (given.html === undefined) throw new RaceError(found)
   // A file that cannot be written must not hide the race.
@@ -60,14 +64,20 @@ export async function searchForRaces(
   throw new RaceError({ ...found, message: `${found.message}\nnote: ${note}` })
 }
 
-async function searchCalls(given: GivenRaceOptions, callerFiles: readonly string[]): Promise<RaceSearchResult | RaceFailure> {
+async function searchCalls(
+  given: GivenRaceOptions,
+  callerFiles: readonly string[],
+  databaseClock: DatabaseClock,
+): Promise<RaceSearchResult | RaceFailure> {
   const options = withPrintedProgress('checkRaces', resolveRaceOptions(given))
   const guard = new RequestGuard(options.accept)
   const coverage = new SearchCoverage(options, guard)
   const watched = { ...options, calls: coverage.watchCalls() }
   return withExecutor(watched, callerFiles, guard, async (executor) => {
+    executor.databaseClock = databaseClock
     const first = await runTogether(executor, options)
     const found = await new RaceSearch(options, executor, coverage).run(first).catch((error: unknown) => {
+      if (error instanceof SerialFailure) error.message = [error.message, ...databaseClock.listNotes()].join('\nnote: ')
       if (!(error instanceof ElapsedTimeError)) throw error
       executor.clock.isMoving = executor.clock.hasMoved = false
       coverage.assumptions.add(
@@ -406,6 +416,7 @@ class RaceSearch {
         ? ['A key expires early here, as it does if a call pauses or the key is old. Set maxPause: 0 to rule that out.']
         : []),
       ...(outcome.clock.mayShareDates ? ['The calls start together here, and may read the same time from the clock.'] : []),
+      ...(this.#executor.databaseClock?.listNotes() ?? []),
       ...this.#oracle.review.listNotes(true),
     ]
     const reversed = (problem.kind === 'outcome' && problem.reversed) || []

@@ -27,7 +27,6 @@ import { isJsonObject } from './oracle/outcome.ts'
 import { recordCallStart } from './oracle/real-time-order.ts'
 import { isAcknowledgement, isRejection } from './oracle/refusal.ts'
 import type { SerialOracle } from './oracle/serial-oracle.ts'
-import { maxLeadMs } from './scheduler/clock.ts'
 import { faultKinds, type RaceFaultKind } from './scheduler/faults.ts'
 import type { ManagedRun, OperationTarget } from './scheduler/run.ts'
 
@@ -85,12 +84,10 @@ export class RunCaveats {
     if (check === undefined && observe === undefined && !probeHost().updatesImports)
       this.untested.add(`Changes to files may have gone unnoticed, because ${describeHostLimit('functions that are imported by name')}.`)
     for (const sentence of run.untested) this.untested.add(sentence)
-    if (run.callClock.hasOutrunDatabase)
+    if (run.callClock.hasStrayReading)
       this.untested.add(
-        `After timers of over ${maxLeadMs} ms, the application's dates were ahead of the database's, so the two were not in order.`,
+        `${run.callClock.mockOffsetMs === undefined ? 'Virtual time has passed' : 'The test has mocked Date'}, so the application's dates were not in order with any that the database took from its real clock.`,
       )
-    if (run.callClock.hasDatabase && run.callClock.mockOffsetMs !== undefined)
-      this.untested.add("The test has mocked Date, so the application's dates were not in order with those of the database's own clock.")
     for (const assumption of run.assumptions) this.assumptions.add(assumption)
     for (const gap of run.gaps) this.addGap(gap)
     for (const warning of run.warnings) this.warnings.add(warning)

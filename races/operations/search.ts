@@ -15,6 +15,7 @@ import { describeRefusedResult, LastingRefusalError } from '../oracle/lasting-re
 import { isMarkedConflict } from '../oracle/refusal.ts'
 import type { RaceFailure } from '../report.ts'
 import { runOutside } from '../scheduler/context.ts'
+import type { DatabaseClock } from '../scheduler/database-clock.ts'
 import type { SchedulingStrategy } from '../scheduler/types.ts'
 import { type FailureSearch, findFailure } from '../search/find-failure.ts'
 import { ReplayStrategy } from '../search/replay-string.ts'
@@ -75,12 +76,17 @@ const maxTriggers = 6
 const maxFailuresPerScenario = 12
 
 /** @param origins the files from which the project's packages are resolved */
-export function searchOperations(given: GivenOperationsOptions, origins: readonly string[]): Promise<RaceOperationsResult | RaceFailure> {
+export function searchOperations(
+  given: GivenOperationsOptions,
+  origins: readonly string[],
+  databaseClock: DatabaseClock,
+): Promise<RaceOperationsResult | RaceFailure> {
   const plan = withPrintedProgress('checkRaces', resolveOperationsOptions(given, origins))
   const replay = plan.replay === undefined ? undefined : decodeReplay(plan.replay, plan.operations)
   return runExclusively(async () => {
     plan.signal?.throwIfAborted()
     const executor = new ScenarioExecutor(plan, origins)
+    executor.databaseClock = databaseClock
     const guard = new RequestGuard(plan.accept)
     try {
       executor.open(guard)

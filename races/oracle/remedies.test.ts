@@ -1,6 +1,4 @@
 import { expect, it } from 'vitest'
-import { describeStatement } from '../adapters/sql/describe-statement.ts'
-import { parseSql } from '../adapters/sql/statement.ts'
 import type { RaceExecution } from '../executor.ts'
 import type { AnyRaceOptions } from '../options.ts'
 import { explainRetries, suggestConflict, suggestIgnoringResults } from './remedies.ts'
@@ -32,23 +30,18 @@ it('suggests ignoring results without replacing an option results that is alread
   expect(suggestIgnoringResults({ results: {} } as AnyRaceOptions)).toMatch(/add ignore: true to the option results$/)
 })
 
-const [longerLease, mark, realTime] = ['pay still fails after 59 minutes', "result === 'busy'", 'now() in SQL is the real time']
+const [longerLease, mark] = ['pay still fails after 59 minutes', "result === 'busy'"]
 
-it.each<[string, { kind?: string; value?: unknown; isNew?: boolean; isExhausted?: boolean; sql?: string }, string[]]>([
+it.each<[string, { kind?: string; value?: unknown; isNew?: boolean; isExhausted?: boolean }, string[]]>([
   ['a known result', {}, []],
   ['a new result', { isNew: true }, [mark]],
   ['a new result after a lost reply', { kind: 'lostReply', isNew: true }, [mark]],
   ['a new response, whose status already says what it means', { value: { status: 202 }, isNew: true }, []],
   ['a duplicate', { kind: 'duplicate', isNew: true }, []],
   ['refusals only', { isExhausted: true, isNew: true }, [longerLease]],
-  ["refusals and the server's clock", { isExhausted: true, sql: 'where until < CURRENT_TIMESTAMP' }, [longerLease, realTime]],
-  ["an interval from the server's clock", { sql: "set until = now() + INTERVAL '1 min'" }, [realTime]],
-  ["only the server's clock", { sql: 'set updated = now()' }, []],
-  ['only an interval', { sql: "set until = $1 + interval '1 min'" }, []],
-])('explains retries with %s', (_, { kind = 'crash', value = 'busy', isNew = false, isExhausted = false, sql = '' }, expected) => {
+])('explains retries with %s', (_, { kind = 'crash', value = 'busy', isNew = false, isExhausted = false }, expected) => {
   const run = {
     fault: { kind, call: { name: 'pay', outcome: { value } } },
-    log: [{}, { request: describeStatement(parseSql(sql, 'postgres')) }],
   }
   const execution = { run, hasExhaustedRetries: isExhausted } as unknown as RaceExecution
   expect(explainRetries(execution, isNew)).toEqual(expected.map((part) => expect.stringContaining(part)))

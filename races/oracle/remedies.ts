@@ -18,18 +18,12 @@ export function suggestConflict(name: string, result: unknown): string {
 
 /** Returns the likely reasons why the retries after a fault did not complete the work. */
 export function explainRetries({ run, hasExhaustedRetries }: RaceExecution, isResultNew: boolean): string[] {
-  const { fault, log } = run
+  const { fault } = run
   if (fault?.kind !== 'crash' && fault?.kind !== 'lostReply') return []
   const result = fault.call.outcome?.value
-  const usesServerClock = log.some(({ request }) => request?.readsServerClock)
-  const hasInterval = log.some(({ request }) => request?.hasInterval)
   const notes: string[] = []
   if (hasExhaustedRetries) notes.push(`${fault.call.name} still fails after 59 minutes. If it waits for a longer lease, raise maxPause.`)
   else if (isResultNew && !hasStatus(result, 200)) notes.push(suggestConflict(fault.call.name, result))
-  if (usesServerClock && (hasExhaustedRetries || hasInterval))
-    notes.push(
-      'now() in SQL is the real time, so a lease that is compared with it never expires here. Pass new Date() to the query, or expire the lease in restart.',
-    )
   return notes
 }
 

@@ -252,7 +252,7 @@ export class SerialOracle {
    */
   async #refreshSerialRuns(execution: RaceExecution): Promise<void> {
     const { run, outcome } = execution
-    const hasReadSkippedTime = run.nowMs > 0 && run.callClock.ticks > 0
+    const hasReadSkippedTime = run.nowMs > 0 && (run.callClock.ticks > 0 || run.callClock.hasMovedDatabase)
     // The orders without some calls first run after the schedule, so all their runs may lie in one later second.
     const omittable = listOmittable(execution, this.#rules)
     if (

@@ -179,7 +179,7 @@ export function isSameOffset(a: string, clockA: RunClock, b: string, clockB: Run
   // Either time may have been rounded in either direction.
   const slackMs = 2 * Math.max(...[first, second].map((ms) => (ms % 1000 === 0 ? 1000 : 1)))
   const fits = (ms: number): boolean => ms >= clockB.firstMs - clockA.lastMs - slackMs && ms <= clockB.lastMs - clockA.firstMs + slackMs
-  // Beside a mocked date, a database still reads the real one.
+  // Beside a mocked date, a database may still read the real one.
   return fits(second - first) || fits(second - first - (clockB.mockOffsetMs ?? 0) + (clockA.mockOffsetMs ?? 0))
 }
 

@@ -24,14 +24,9 @@ describe.skipIf(postgresSkipNote !== '')(`the clock beside that of PostgreSQL${p
     for (let i = 0; i < 20; i++) times.push(Date.now(), Number((await pool.query('select now()::timestamptz(3)')).rows[0].now))
   }
 
-  it.each([1, 80])('orders the readings of both after a sleep of %i ms', async (sleepMs) => {
+  it.each([1, 80, 60_000])('orders the readings of both after a sleep of %i ms', async (sleepMs) => {
     const check = (times: number[]) => times.every((ms, i) => ms > (times[i - 1] ?? 0))
     expect((await checkRaces({ setup: (): number[] => [], calls: { read: readAlternately(sleepMs) }, check })).untested).toEqual([])
-  })
-
-  it('says so if a long sleep puts them out of order', async () => {
-    const { untested } = await checkRaces({ setup: (): number[] => [], calls: { read: readAlternately(60_000) }, check: () => true })
-    expect(untested).toEqual([expect.stringContaining("ahead of the database's")])
   })
 
   it("tells a cursor from the application's clock from one that the database has returned", async () => {
@@ -72,18 +67,23 @@ describe.skipIf(postgresSkipNote !== '')(`the clock beside that of PostgreSQL${p
         return checkRaces({ setup: () => pool.query('delete from notices'), calls: { a: notifyOnce, b: notifyOnce } })
       }
       await raceOf(search(''))
-      expect(await search('lock notices')).toMatchObject({ warnings: [], untested: [expect.stringContaining('has mocked Date')] })
+      expect(await search('lock notices')).toMatchObject({ warnings: [], untested: [] })
     })
 
-    it.each([
-      'select * from notices where created_at > now()',
-      'select current_timestamp >= created_at from notices',
-      "insert into notices values (now() + interval '1 minute')",
-    ])('refuses %s', async (sql) => {
+    it('starts the clock of statements at that date, in setup too', async () => {
       freeze()
-      const search = checkRaces({ setup: () => {}, calls: { query: () => pool.query(sql) }, check: () => true })
-      await expect(search).rejects.toThrow(`depends on the database's real clock: ${sql}; restore Date`)
-      expect(pool.idleCount).toBe(pool.totalCount)
+      const result = await checkRaces({
+        setup: () => pool.query("drop table if exists tokens; create table tokens (until timestamptz); insert into tokens values (now() + '1 hour')"),
+        calls: { read: async () => (await pool.query('select until from tokens where until > now()')).rows[0]?.until.toISOString() },
+        check: (_, { read }) => expect(read).toMatch(/^2024-03-01T13:00:0/),
+      })
+      expect(result.exhausted).toBe(true)
+    })
+
+    it('has a gap if a statement compares with a default, which setup may have filled', async () => {
+      freeze()
+      const query = () => pool.query('select * from notices where created_at > now()')
+      await expect(checkRaces({ setup: () => {}, calls: { query }, check: () => true })).rejects.toThrow(/real-clock.*column created_at.*Restore Date/s)
     })
   })
 

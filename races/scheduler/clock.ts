@@ -1,15 +1,12 @@
 /**
  * The clocks of a run. They continue from those that `setup` reads, so no clock goes back within a run.
  *
- * Timers advance the date, and so does the first reading in each step, so that a later step reads a later time. A database has a real
- * clock, whose readings must fall in order with those of the application. The date therefore catches up with the real time after a
- * statement, and the next statement waits until the real time has passed the date. Without a database, the machine's speed has no effect.
+ * Timers advance the date, and so does the first reading in each step, so that a later step reads a later time. A database's clock runs at
+ * the real rate, and its readings must fall in order with those of the application. The date therefore catches up with that clock after a
+ * statement, and the next statement waits until that clock has passed the date. Without a database, the machine's speed has no effect.
  *
- * If the test has mocked the date, each run starts at the mock's date and ignores the real time. Its readings are then in no order with
- * those of a database.
+ * If the test has mocked the date, each run starts at the mock's date, and ignores the real time until a statement reads the clock.
  */
-import { badOption } from '../../core/errors.ts'
-import { clip } from '../../core/text/text.ts'
 import type { VirtualClock } from '../../runtime/clocks.ts'
 import { realDateNow, waitUntilDate } from '../../runtime/real-time.ts'
 
@@ -17,10 +14,16 @@ import { realDateNow, waitUntilDate } from '../../runtime/real-time.ts'
 export interface ClockMotion {
   /** The least difference between the dates that two steps read. Its excess over 1 ms is also added to the time of timers and databases. */
   readonly tickMs: number
-  /** Whether an earlier run of the search has used a database with a real clock. */
-  readonly hasDatabase: boolean
   /** Returns whether the code that is reading the date only times its own work. Such readings follow the timers alone. */
   readonly isStopwatchReading: () => boolean
+}
+
+/** How the clocks of a search's databases relate to virtual time. */
+export interface DatabaseClockMode {
+  /** Whether adapters add a lead to the clock of SQL statements. */
+  readonly isMovable: boolean
+  /** Whether the search has used a database that keeps its real clock. */
+  readonly hasRealServer: boolean
 }
 
 /** The most time that timers can have skipped if a run still waits for the real clock to reach its date. */
@@ -45,14 +48,6 @@ export function measureClockOffsets(): void {
   offsetsMs.hrtime = Math.ceil(Number(process.hrtime.bigint()) / 1e6 - dateMs)
 }
 
-/** The source of a pattern for the ways in which a statement reads the clock of SQL or MongoDB. */
-const databaseClock = String.raw`(\b(now|sysdate|curdate|\w+_timestamp|unixepoch)\(\d?\)|\b(current_(timestamp|date)|localtimestamp)\b|'now'|\$\$NOW)`
-/** Matches a statement that filters by the database's clock or computes with it. One that only stores a reading does not match. */
-const dependsOnDatabaseClock = new RegExp(
-  String.raw`(\bwhere\b(?:(?!\bset\b).)*|[<>]=?\s*|\s-\s*|\$(gte?|lte?|add|subtract)\b[^\]}]*)${databaseClock}|${databaseClock}(::\w+|\))?\s*([<>+-]|between\b|,\s*(interval\b|'[+-]))`,
-  'is',
-)
-
 /** The clocks that a run's code reads, all derived from the run's virtual time. */
 export class RaceClock implements VirtualClock {
   /** The date at the start of the calls, apart from any mock. */
@@ -65,16 +60,24 @@ export class RaceClock implements VirtualClock {
   ticks = 0
   /** Whether code has read a clock that moves between steps. */
   hasMoved = false
-  /** Whether a statement has reached a database with a real clock. */
+  /** Whether a statement has reached a database whose clock runs at the real rate. */
   hasDatabase = false
-  /** Whether a statement has followed a reading that was too far in the future to wait for. */
-  hasOutrunDatabase = false
+  /** Whether a statement has read its clock with a lead. */
+  hasMovedDatabase = false
+  /** Whether a statement may have read a real clock that was far from the date. */
+  hasStrayReading = false
+  readonly #database: DatabaseClockMode | undefined
+  /** The part of the timers' time that has also passed in reality; see `catchUp`. */
+  #awaitedMs = 0
+  /** The part of the database's lead that is due to a mocked date. */
+  #mockLeadMs = 0
+  #setupMock: { readonly dateMs: number; readonly leadMs: number } | undefined
   readonly #readVirtualMs: () => number
   readonly #motion: ClockMotion | undefined
   /** The spans of virtual time that the date has left out; see `omitWait`. */
   #omitted: { readonly fromMs: number; readonly toMs: number }[] = []
-  /** The latest reading of the date, and the part of it that is due to timers. */
-  #latest: { readonly dateMs: number; readonly timersMs: number } = { dateMs: 0, timersMs: 0 }
+  /** The latest reading of the date. */
+  #latestMs = 0
   #steps = 0
   #isReadInStep = false
   /** Whether `setup` or a database may have read the real clock since the latest reading. */
@@ -84,7 +87,8 @@ export class RaceClock implements VirtualClock {
   #hrtimeDriftNs = 0
 
   /** @param readVirtualMs returns the time that timers have skipped since the start of the calls */
-  constructor(readVirtualMs: () => number, motion: ClockMotion | undefined) {
+  constructor(readVirtualMs: () => number, motion: ClockMotion | undefined, database: DatabaseClockMode | undefined) {
+    this.#database = database
     this.#readVirtualMs = readVirtualMs
     this.#motion = motion
   }
@@ -94,7 +98,8 @@ export class RaceClock implements VirtualClock {
     this.startMs = dateMs
     if (mockedMs === undefined) return
     this.mockOffsetMs = mockedMs - dateMs
-    this.#latest = { dateMs: mockedMs, timersMs: 0 }
+    this.#mockLeadMs = this.#setupMock?.dateMs === mockedMs ? this.#setupMock.leadMs : this.mockOffsetMs
+    this.#latestMs = mockedMs
   }
 
   get dateMs(): number {
@@ -118,11 +123,12 @@ export class RaceClock implements VirtualClock {
   readDate(): number {
     if (!this.#isReadInStep && this.#finalLeadsMs === undefined && this.#motion !== undefined) {
       this.hasMoved = true
-      const followsRealTime = this.#mayLagRealTime && this.mockOffsetMs === undefined
-      const earliestMs = Math.max(this.#latest.dateMs + 1, followsRealTime ? realDateNow() + roundingMs : 0)
+      const followsRealTime = this.#mayLagRealTime && (this.mockOffsetMs === undefined || this.hasMovedDatabase)
+      const databaseMs = realDateNow() + (this.hasMovedDatabase ? this.databaseLeadMs : 0)
+      const earliestMs = Math.max(this.#latestMs + 1, followsRealTime ? databaseMs + roundingMs : 0)
       this.driftMs += Math.max(0, earliestMs - this.peekDate()) + this.#motion.tickMs - 1
       this.ticks++
-      this.#latest = { dateMs: this.peekDate(), timersMs: this.#timersMs }
+      this.#latestMs = this.peekDate()
       this.#isReadInStep = true
       this.#mayLagRealTime = false
     }
@@ -132,7 +138,7 @@ export class RaceClock implements VirtualClock {
   /** Returns the start of the millisecond in which a file changes now. The readings of later steps follow that millisecond. */
   dateChange(): number {
     if (this.#motion === undefined) return this.peekDate() - 1
-    this.#latest = { ...this.#latest, dateMs: this.peekDate() }
+    this.#latestMs = this.peekDate()
     return this.peekDate()
   }
 
@@ -152,28 +158,47 @@ export class RaceClock implements VirtualClock {
     this.#isReadInStep = false
   }
 
-  /**
-   * Waits until a database would read a later time than the application has, unless timers have taken the date too far ahead.
-   * @throws UserError `bad-option` if the date is mocked, and the next statement depends on the database's clock
-   */
-  async awaitDatabase(formatStatement?: () => string): Promise<void> {
+  /** The lead of a database's clock over the real time; see database-clock.ts. */
+  get databaseLeadMs(): number {
+    return this.#database?.isMovable ? this.#timersMs - this.#awaitedMs + this.#mockLeadMs : 0
+  }
+
+  /** Whether the date is close enough to the real time for `catchUp`. */
+  get isNearRealTime(): boolean {
+    return this.mockOffsetMs === undefined && this.#timersMs <= maxLeadMs
+  }
+
+  get hasOmittedWaits(): boolean {
+    return this.#omitted.length > 0
+  }
+
+  /** Returns the lead for a statement of `setup`. The calls keep it, so that the database's clock does not go back under a frozen date. */
+  measureSetupLead(mockedMs: number | undefined): number {
+    if (mockedMs === undefined) return 0
+    if (mockedMs !== this.#setupMock?.dateMs) this.#setupMock = { dateMs: mockedMs, leadMs: mockedMs - realDateNow() }
+    return this.#setupMock.leadMs
+  }
+
+  /** Waits until a database would read a later time than the application has, unless its clock is real and far from the date. */
+  async awaitDatabase(): Promise<void> {
     this.hasDatabase = true
-    if (this.mockOffsetMs !== undefined) {
-      const statement = formatStatement?.() ?? ''
-      if (dependsOnDatabaseClock.test(statement))
-        throw badOption(
-          `the test has mocked Date, but this statement depends on the database's real clock: ${clip(statement, 200)}; restore Date for this test, or pass the application's date to the statement`,
-        )
-    } else if (this.#latest.timersMs > maxLeadMs) this.hasOutrunDatabase = true
-    else if (this.ticks > 0) await waitUntilDate(this.#latest.dateMs + 1)
+    const isInReach = this.mockOffsetMs === undefined ? this.#database?.isMovable || this.isNearRealTime : this.hasMovedDatabase
+    if (this.ticks > 0 && isInReach) await waitUntilDate(this.#latestMs + 1 - this.databaseLeadMs)
+  }
+
+  /** Lets the time that timers have skipped pass in reality, for a statement that reads the real clock. Call it only if `isNearRealTime`. */
+  async catchUp(): Promise<void> {
+    const ms = this.#timersMs - this.#awaitedMs
+    this.#awaitedMs += ms
+    if (ms > 0) await waitUntilDate(realDateNow() + ms + 1)
   }
 
   /**
-   * Leaves a poller's wait out of the date if there is a database. Otherwise a job that the application schedules for the present would
-   * lie in the database's future.
+   * Leaves a poller's wait out of the date if a database keeps its real clock. Otherwise a job that the application schedules for the
+   * present would lie in the database's future.
    */
   omitWait(fromMs: number, toMs: number): void {
-    if (this.#motion?.hasDatabase) this.#omitted.push({ fromMs, toMs })
+    if (this.#motion !== undefined && this.#database?.hasRealServer) this.#omitted.push({ fromMs, toMs })
   }
 
   /** Adds the waits since a virtual time to the date after all, because other code has slept through them. */
@@ -184,7 +209,9 @@ export class RaceClock implements VirtualClock {
   /** Lets the clocks go on at the real rate, for the code that follows the calls and has real timers. */
   resumeRealTime(): void {
     const measureLead = (ms: number): number => Math.max(0, ms - realDateNow())
-    const date = this.mockOffsetMs === undefined ? measureLead(this.peekDate()) : this.peekDate() - realDateNow()
+    const ownLeadMs = this.mockOffsetMs === undefined ? measureLead(this.peekDate()) : this.peekDate() - realDateNow()
+    const followsDatabase = this.hasMovedDatabase || (this.hasDatabase && this.mockOffsetMs === undefined)
+    const date = followsDatabase ? Math.max(ownLeadMs, this.databaseLeadMs) : ownLeadMs
     this.#finalLeadsMs ??= { date, monotonic: measureLead(this.#monotonicMs) }
   }
 

@@ -30,7 +30,7 @@ export interface OperationSpec<T> {
    * continues without it unless it starts real I/O.
    */
   readonly isInProcess?: boolean
-  /** Whether the server reads the real clock, as SQL's `now()` does. */
+  /** Whether the server's clock runs at the real rate, as that of SQL's `now()` does. */
   readonly readsRealClock?: boolean
   /** Whether the request has already been made, so that only its reply is a step. */
   readonly isSent?: boolean
@@ -67,7 +67,6 @@ export function scheduleOperation<T>(call: RunCall, spec: OperationSpec<T>): Pro
       connection,
       label,
       readsRealClock,
-      formatStatement: spec.text,
       footprint: spec.footprint,
       fire: () => void perform(),
     })

@@ -23,7 +23,6 @@ export class SearchClock {
   isMoving = true
   /** Whether a run has read a clock that moves between steps. */
   hasMoved = false
-  #hasDatabase = false
   /** The real date at which the current run began its `setup`. */
   #beganMs = 0
   /** The time from `setup` to the last reading in the previous run, or 0 if that run read no date. */
@@ -33,17 +32,16 @@ export class SearchClock {
   async beginRun(tickMs: number): Promise<ClockMotion | undefined> {
     if (this.#spanMs < maxAlignedMs) await waitUntilDate(roundToSecond(realDateNow() + 2 * this.#spanMs))
     this.#beganMs = realDateNow()
-    return this.isMoving ? { tickMs, hasDatabase: this.#hasDatabase, isStopwatchReading } : undefined
+    return this.isMoving ? { tickMs, isStopwatchReading } : undefined
   }
 
   /**
    * Waits for the real clock to pass a run's readings, since generators of IDs may refuse a clock that goes back.
    * @returns whether the run has crossed into another second, and would probably not do so again
    */
-  async endRun({ startMs, mockOffsetMs, driftMs, hasDatabase, hasMoved }: RaceClock): Promise<boolean> {
+  async endRun({ startMs, mockOffsetMs, driftMs, hasMoved }: RaceClock): Promise<boolean> {
     const lastMs = startMs + driftMs
     this.hasMoved ||= hasMoved
-    this.#hasDatabase ||= hasDatabase
     if (mockOffsetMs !== undefined) return false
     this.#spanMs = driftMs === 0 ? 0 : lastMs - this.#beganMs
     if (driftMs > 0) await waitUntilDate(Math.min(lastMs, realDateNow() + maxLeadMs))

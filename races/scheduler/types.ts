@@ -124,10 +124,6 @@ export interface StepRequest {
   readonly isInsert?: boolean
   /** Whether a SQL statement has the clause `SKIP LOCKED`. */
   readonly skipsLocked?: boolean
-  /** Whether a SQL statement calls a function such as `now()`. */
-  readonly readsServerClock?: boolean
-  /** Whether a SQL statement has an `INTERVAL`. */
-  readonly hasInterval?: boolean
   /** The lowercase words in the name of a function. */
   readonly nameWords?: readonly string[]
 }

@@ -4,6 +4,7 @@ import { thrownText } from '../../../core/errors.ts'
 import { settlesWithin } from '../../../core/timers.ts'
 import { cleanupTimeoutMs, type SearchCancellation } from '../../scheduler/cancellation.ts'
 import { runOutside } from '../../scheduler/context.ts'
+import { noteRealComparison, noteRealReading } from '../../scheduler/real-clock.ts'
 import { InjectedFault } from '../../scheduler/faults.ts'
 import { countRefusal, createEndedError } from '../../scheduler/fence.ts'
 import { conflicts, type Footprint } from '../../scheduler/footprint.ts'
@@ -172,8 +173,9 @@ class MongoProtocol implements WireProtocol, LockMonitor {
     }
     this.#scheduled.push(scheduled)
     const footprint = (): Footprint => this.#computeFootprint(request)
-    const send = ({ operation, pause }: OperationControl): Promise<Buffer> =>
-      performInSteps(request, {
+    const send = async ({ operation, pause }: OperationControl): Promise<Buffer> => {
+      await noteClock(call.run, bytes.includes('$$NOW') ? formatCommand(command) : '')
+      return performInSteps(request, {
         reportUndivided: (what) => {
           scheduled.undivided = what
         },
@@ -188,6 +190,7 @@ class MongoProtocol implements WireProtocol, LockMonitor {
           return pause(nextText, footprint, describeCommand(command))
         },
       })
+    }
     this.#checkForView(call.run, request)
     // A driver has one request per connection, so naming the connection would only order the calls that happen to reuse it.
     return scheduleOperation(call, {
@@ -272,4 +275,15 @@ function encodeError(error: unknown, { bytes }: WireRequest): Buffer {
   // With a transaction number, the server recognizes the retry of a write.
   const errorLabels = isLost && 'txnNumber' in decodeMessage(bytes) ? ['RetryableWriteError'] : []
   return encodeMessage({ ok: 0, errmsg: thrownText(error), code: errorCodes[isLost ? 'hostUnreachable' : 'unknown'], errorLabels }, bytes)
+}
+
+/** Matches a command that filters by the server's clock or computes with it. One that only stores a reading does not match. */
+const comparesWithClock = /\$(gte?|lte?|add|subtract|dateAdd|dateSubtract|dateDiff)\b[^\]}]*\$\$NOW/
+
+/** Records that a command runs on a server whose clock no adapter can move. */
+async function noteClock(run: Run, text: string): Promise<void> {
+  const isCompared = comparesWithClock.test(text)
+  if (run.settings.databaseClock !== undefined) run.settings.databaseClock.hasRealServer = true
+  if (isCompared) noteRealComparison(run, text, undefined)
+  await noteRealReading(run, isCompared)
 }

@@ -1,5 +1,7 @@
 /** Derives from a database's schema which tables a statement can read and change. */
+
 import { getOrMake } from '../../../core/get-or-make.ts'
+import type { ClockSchema, ClockTable } from './clock-uses.ts'
 import type { ParsedSql, SqlDialectName, TableName } from './statement.ts'
 import { listTableAccesses, type TableAccess } from './table-accesses.ts'
 
@@ -26,6 +28,8 @@ export interface SqlObject extends QualifiedName {
   readonly hasUnreadableCode?: boolean
   /** Whether the object is a function that reads from the snapshot of the statement that calls it. */
   readonly isStable?: boolean
+  /** The code of a function as far as it concerns the clock, if that is not `source`. */
+  readonly clockSource?: string
 }
 
 /** A table or a view. */
@@ -55,6 +59,8 @@ export interface SqlRelation extends SqlObject {
   /** The columns of the primary key, if the table has one. */
   readonly primaryKey: readonly string[]
   readonly generators: readonly IdGenerator[]
+  /** The parts that can read the clock, if `source` is not their code. */
+  readonly clock?: Omit<ClockTable, keyof QualifiedName>
 }
 
 export interface SqlAccess {
@@ -85,7 +91,7 @@ export interface SqlAccess {
   readonly setsConfiguration: boolean
 }
 
-export class SqlCatalog {
+export class SqlCatalog implements ClockSchema {
   readonly relations: readonly SqlRelation[]
   /** The names of the settings on which row security can depend. */
   readonly settingNames: readonly string[]
@@ -118,6 +124,17 @@ export class SqlCatalog {
 
   find({ schema, name }: QualifiedName): SqlRelation | undefined {
     return this.#resolve(name, [schema])
+  }
+
+  findTables(name: string): ClockTable[] {
+    return (this.#byName.get(name) ?? []).map(({ schema, name, source, isStored, clock }) => {
+      const [readCode, writeCode] = isStored ? ['', source ?? ''] : [source ?? '', '']
+      return { schema, name, readCode, writeCode, columns: [], ...clock }
+    })
+  }
+
+  listFunctionSources(name: string): string[] {
+    return (this.#functions.get(name) ?? []).map(({ clockSource, source }) => clockSource ?? source ?? '')
   }
 
   /**

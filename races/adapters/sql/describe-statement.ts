@@ -21,8 +21,6 @@ export function describeStatement(sql: ParsedSql): StepRequest {
       control: findControl(sql),
       isInsert: verbs[0] === 'insert' && !hasPair('or', 'replace') && !tokens.includes('update'),
       skipsLocked: hasPair('skip', 'locked'),
-      readsServerClock: hasPair('now', '(') || tokens.some((token) => /^(current|clock|utc)_timestamp$/.test(token)),
-      hasInterval: tokens.some((token) => /^(make_)?interval$/.test(token)),
     }
   })
 }

@@ -1,9 +1,11 @@
 /** The adapter's own queries on one of the application's MariaDB or MySQL connections. */
+
 import { getOrMake } from '../../../core/get-or-make.ts'
 import type { QualifiedName } from './catalog.ts'
-import type { SqlClient, SqlQuery, SqlSession, SqlSessionSettings, SqlViewpoint } from './database.ts'
+import type { SqlClient, SqlQuerier, SqlQuery, SqlSession, SqlSessionSettings, SqlViewpoint } from './database.ts'
 import { listLockRequests, mysqlIdentity, quoteTable } from './mysql-monitor.ts'
 import { parseSql, type TableName } from './statement.ts'
+import type { ClockShift } from './statement-clock.ts'
 
 /** The statements that begin and end a transaction. Their suffixes override the session's `completion_type`. */
 const controlStatements = {
@@ -11,9 +13,27 @@ const controlStatements = {
   commit: 'commit and no chain no release',
   rollback: 'rollback and no chain no release',
 }
+/** The errors for a missing privilege, a value out of range, and the option `secure_timestamp`. */
+const refusals: readonly number[] = [1227, 1231, 1290]
 /** The query for a session's settings. MariaDB before 11.1 has only `tx_isolation`, and MySQL 8 only `transaction_isolation`. */
 const settingsQuery = `select connection_id() as id, database() as name, /*M! @@tx_isolation as old, */ /*!80003 @@transaction_isolation as new, */
   /*M! @@tx_read_only + */ /*!80003 @@transaction_read_only + */ @@read_only as readOnly, ${mysqlIdentity} as server`
+
+/** Sets the session's clock to the present plus a lead. Defaults, triggers and stored programs read that clock too. */
+export async function shiftSessionClock(client: SqlQuerier, { leadMs, refuse }: ClockShift): Promise<void> {
+  await client.query(`set timestamp = @@timestamp + ${leadMs / 1000}`).catch((error: { errno?: number }) => {
+    // Otherwise the connection is broken, which the application's statement reports.
+    if (refusals.includes(error.errno ?? 0)) refuse("the server's refusal of SET timestamp")
+  })
+}
+
+export async function resetSessionClock(client: SqlQuerier): Promise<void> {
+  const reset = (): Promise<unknown> => client.query('set timestamp = default')
+  // The cancellation of the application's statement can arrive late, and hit this one.
+  await reset()
+    .catch(reset)
+    .catch(() => {})
+}
 
 export class MysqlSession implements SqlSession {
   readonly #client: SqlClient

@@ -12,7 +12,9 @@ import { describeRowCount, describeValue } from '../../scheduler/step-facts.ts'
 import type { StepResult } from '../../scheduler/types.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import type { SideConnection, SqlClient } from './database.ts'
+import { resetSessionClock, shiftSessionClock } from './mysql-session.ts'
 import { bindToCaller, findSqlScheduler, type SqlScheduler } from './sql-scheduler.ts'
+import type { ClockShift } from './statement-clock.ts'
 
 type Callback = (error?: unknown, ...results: unknown[]) => void
 
@@ -106,7 +108,7 @@ function patchConnection({ Connection }: MysqlModule, patches: Patches, schedule
     const parameters = Array.isArray(command.parameters) ? [...command.parameters] : undefined
     const emitInCaller = bindToCaller(command.emit.bind(command))
     let isStream = false
-    const send = async (): Promise<unknown[]> => {
+    const send = async (shift?: ClockShift): Promise<unknown[]> => {
       if (prepare !== undefined) {
         const results = await perform(connection, prepare)
         prepare.onResult?.(null, ...results)
@@ -116,12 +118,17 @@ function patchConnection({ Connection }: MysqlModule, patches: Patches, schedule
       if (isStream) {
         call.run.addUnknownIo('a MySQL result stream')
         command.emit = emitInCaller
-        addCommand.call(connection, command)
+        queueShifted(client, shift, () => addCommand.call(connection, command))
         return []
       }
-      const results = await perform(connection, command)
-      client.noteResult(results[0])
-      return results
+      if (shift !== undefined) await shiftSessionClock(client, shift)
+      try {
+        const results = await perform(connection, command)
+        client.noteResult(results[0])
+        return results
+      } finally {
+        if (shift !== undefined) await resetSessionClock(client)
+      }
     }
     const text = (): string => (sql === null ? command.constructor.name : parameters ? connection.format(sql, parameters) : sql)
     const succeed = (results: unknown[]): void => {
@@ -177,6 +184,11 @@ function patchConnection({ Connection }: MysqlModule, patches: Patches, schedule
             onResult(...results)
           }
         }
+        const shift = scheduler.shiftDirect(
+          wrap(this),
+          kind === 'Prepare' ? null : (command.sql ?? command.statement?.query ?? (kind === 'Execute' ? kind : null)),
+        )
+        return queueShifted(wrap(this), shift, () => addCommand.call(this, command))
       } else {
         if (kind === 'Prepare' && execution !== undefined) execution.prepare = command
         else schedule(call, this, command, execution?.prepare)
@@ -185,6 +197,15 @@ function patchConnection({ Connection }: MysqlModule, patches: Patches, schedule
       return addCommand.call(this, command)
     }
   })
+}
+
+/** Queues a command between those that set and reset the session's clock. */
+function queueShifted(client: SqlClient, shift: ClockShift | undefined, queue: () => MysqlCommand): MysqlCommand {
+  if (shift === undefined) return queue()
+  void shiftSessionClock(client, shift)
+  const command = queue()
+  void resetSessionClock(client)
+  return command
 }
 
 function patchPool(pool: MysqlPool, patches: Patches, scheduler: SqlScheduler): void {

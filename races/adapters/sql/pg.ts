@@ -10,6 +10,7 @@ import type { StepResult } from '../../scheduler/types.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import type { SideConnection, SqlClient } from './database.ts'
 import { bindToCaller, findSqlScheduler, type SqlScheduler } from './sql-scheduler.ts'
+import type { ClockShift } from './statement-clock.ts'
 
 type Callback = (error?: unknown, ...results: unknown[]) => void
 
@@ -95,6 +96,11 @@ function patchClient({ Client }: PgModule, patches: Patches, scheduler: SqlSched
       // The application may reuse its arguments before the statement is sent.
       const copy = Object.assign(Object.create(options), { ...options, callback: undefined, values: parameters ?? options.values })
       if (Array.isArray(copy.values)) copy.values = [...copy.values]
+      const shiftQuery = (original: string, shift: ClockShift | undefined): PgQueryConfig => {
+        const shifted = shift?.rewrite(original) ?? original
+        // The server keeps the text of a named statement.
+        return shifted === sql ? copy : Object.assign(Object.create(options), { ...copy, text: shifted, name: undefined })
+      }
       if (call === undefined) {
         if (barrier !== undefined)
           return deliver(
@@ -102,12 +108,12 @@ function patchClient({ Client }: PgModule, patches: Patches, scheduler: SqlSched
             done,
           )
         scheduler.observe(client, sql)
-        const result = query.call(this, copy) as Promise<unknown>
+        const result = query.call(this, shiftQuery(sql, scheduler.shiftDirect(client, sql))) as Promise<unknown>
         return deliver(result.finally(scheduler.trackDirect(sql)), done)
       }
-      const send = (): Promise<PgResult | PgResult[]> => sendQuery(this, query, copy)
-      const sendUncommitted = async (head: string): Promise<PgResult[]> => {
-        const results = [await sendQuery(this, query, Object.assign(copy, { text: head }))].flat()
+      const send = (shift?: ClockShift): Promise<PgResult | PgResult[]> => sendQuery(this, query, shiftQuery(sql, shift))
+      const sendUncommitted = async (head: string, shift: ClockShift | undefined): Promise<PgResult[]> => {
+        const results = [await sendQuery(this, query, shiftQuery(head, shift))].flat()
         const commit = { command: 'COMMIT', rowCount: null, oid: null, rows: [], fields: [] }
         return [...results, Object.setPrototypeOf(commit, Object.getPrototypeOf(results[0]))]
       }

@@ -25,6 +25,8 @@ const harmlessLibraries =
  * the built-in functions, only those for large objects write.
  */
 const userFunctions = `select p.oid, nspname::text as schema, proname::text as name, prosrc, proconfig, prosecdef,
+    case when pronargdefaults > 0 then pg_get_function_arguments(p.oid) end as arguments,
+    case prosrc when '' then to_jsonb(p) ->> 'prosqlbody' end as tree,
     not lanpltrusted and provolatile = 'v' as "hasUnreadableCode", provolatile = 's' as "isStable"
   from pg_proc p join pg_namespace n on n.oid = pronamespace join pg_language l on l.oid = prolang
   where case when lanname not in ('c', 'internal') then ${isUserSchema} and provolatile <> 'i'
@@ -58,6 +60,29 @@ const allowsBlindWrites = `exists (select from pg_policy w where polrelid = c.oi
 const listDependencies = (catalog: string, id: string): string =>
   `(select string_agg(case refclassid when 'pg_class'::regclass then refobjid::regclass::text
     when 'pg_proc'::regclass then refobjid::regproc::text end, ' ') from pg_depend where classid = '${catalog}'::regclass and objid = ${id})`
+
+/**
+ * Returns an expression for SQL that stands for a parse tree: it compares with the clock if the tree reads it, and with each function of
+ * the user's that the tree calls. The numbers are the OIDs of `now()` and its kin.
+ */
+const summarizeTree = (tree: string): string =>
+  `(select string_agg('where ' || coalesce(id[1]::oid::regproc::text, 'now') || '();', ' ')
+    from regexp_matches(${tree}::text, ':funcid (?:([0-9]{5,})|1299|264[789]) |SQLVALUEFUNCTION :op [0-8] ', 'g') id)`
+
+/** An expression for `SqlRelation.clock`. Without a relation, `pg_get_expr` takes no lock. */
+const clockParts = `json_build_object(
+  'readCode', array_to_string(array(
+    select concat(${summarizeTree('ev_action')}, ${listDependencies('pg_rewrite', 'r.oid')}) from pg_rewrite r where ev_class = c.oid and relkind = 'v'
+    union all select ${summarizeTree('concat(polqual, polwithcheck)')} from pg_policy where polrelid = c.oid and relrowsecurity), ';'),
+  'writeCode', array_to_string(array(
+    select concat(${summarizeTree('tgqual')}, tgfoid::regproc, '(', split_part(encode(tgargs, 'escape'), chr(92), 1), ')') from pg_trigger
+      where tgrelid = c.oid and not tgisinternal
+    union all select ${summarizeTree('conbin')} from pg_constraint where conrelid = c.oid
+    union all select ${summarizeTree('ev_action')} from pg_rewrite where ev_class = c.oid and ev_type <> '1'), ';'),
+  'columns', array(select json_build_object('name', attname, 'isWritable', attacl is null and has_table_privilege(c.oid, 'insert'),
+      'expression', case when adbin::text ~ 'FUNC|COERCEVIAIO' and adbin::text !~ '[{]VAR ' then pg_get_expr(adbin, 0) end)
+    from pg_attribute left join pg_attrdef on adrelid = attrelid and adnum = attnum
+    where attrelid = c.oid and attnum > 0 and not attisdropped order by attnum))`
 
 /**
  * The query that reads a database's schema. Without a search path, the server qualifies every name. Functions such as `pg_get_ruledef` are
@@ -97,11 +122,13 @@ const catalogQuery = `select set_config('search_path', '', true);
       where indrelid = c.oid and indisunique and indnatts = 1 and indpred is null) as keys,
     array(select attname::text from pg_index join pg_attribute on attrelid = indrelid and attnum = any(indkey)
       where indrelid = c.oid and indisprimary) as "primaryKey",
-    to_json(array(select to_json(s) from sequences s where owner = c.oid order by name)) as generators
+    to_json(array(select to_json(s) from sequences s where owner = c.oid order by name)) as generators,
+    ${clockParts} as clock
   from pg_class c join pg_namespace n on n.oid = relnamespace
   where ${isUserSchema} and relkind in ('r', 'p', 'v', 'm', 'f') order by 1, 2;
   select schema, name, "hasUnreadableCode", "isStable", concat_ws(' ', prosrc, proconfig, case when prosecdef then 'security definer' end,
-    ${listDependencies('pg_proc', 'f.oid')}) as source from (${userFunctions}) f;
+    ${listDependencies('pg_proc', 'f.oid')}) as source,
+    concat_ws(';', replace(arguments, ', ', ';'), prosrc, ${summarizeTree('tree')}) as "clockSource" from (${userFunctions}) f;
   ${settingUsesQuery}`
 
 const insufficientPrivilege = '42501'

@@ -11,8 +11,10 @@ import type { RunCall } from '../../scheduler/run.ts'
 import { describeRowCount, describeValue } from '../../scheduler/step-facts.ts'
 import type { StepResult } from '../../scheduler/types.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
+import type { ClockShift } from '../sql/statement-clock.ts'
 import { recordStatement } from '../test-transaction.ts'
 import type { ChangedTables, SqliteConnection, SqliteRow } from './changed-tables.ts'
+import type { SqliteClock } from './sqlite-clock.ts'
 import { scheduleStatement } from './statements.ts'
 
 type LibsqlStatement = string | { readonly sql: string; readonly args?: unknown } | readonly [sql: string, args?: unknown]
@@ -40,7 +42,7 @@ interface LibsqlModule {
 
 const methodNames = ['execute', 'batch', 'migrate', 'executeMultiple', 'transaction', 'commit', 'rollback']
 
-export function adaptLibsql({ patches, onModule }: AdapterEnvironment, tables: ChangedTables): AdapterSession {
+export function adaptLibsql({ patches, onModule }: AdapterEnvironment, tables: ChangedTables, clock: SqliteClock): AdapterSession {
   const readers = new WeakMap<LibsqlHandle, SqliteConnection>()
   /** The transactions that calls have begun in this run. */
   const transactions = new Map<LibsqlHandle, RunCall>()
@@ -50,20 +52,26 @@ export function adaptLibsql({ patches, onModule }: AdapterEnvironment, tables: C
       for (const name of methodNames.filter((one) => one in prototype))
         patches.replace(prototype, name, (original) => {
           return function method(...args) {
-            const perform = async (): Promise<unknown> => original?.apply(this, args)
+            const [first, ...rest] = args
+            const perform = async (shift: ClockShift | undefined): Promise<unknown> =>
+              original?.apply(this, shift === undefined || name === 'transaction' ? args : [shiftArgument(first, shift), ...rest])
             const call = currentCall()
-            if (call === undefined) return (name !== 'rollback' && refuseIfFenced()) || perform()
+            if (call === undefined)
+              return (
+                (name !== 'rollback' && refuseIfFenced()) ||
+                perform(first == null ? undefined : clock.prepareDirect(describeCall(name, args).sql))
+              )
             const reader = getOrMake(readers, this, () => createReader(libsql, this))
-            const send = async (): Promise<unknown> => {
+            const send = async (_sql: unknown, _control: unknown, shift: ClockShift | undefined): Promise<unknown> => {
               recordStatement(call, this, prototype === libsql.Sqlite3Transaction.prototype && !transactions.has(this))
-              const result = await perform()
+              const result = await perform(shift)
               if (name !== 'transaction') return result
               readers.set(result as LibsqlHandle, reader)
               transactions.set(result as LibsqlHandle, call)
               return result
             }
             // A client has a pool, so only the statements of one call keep their order.
-            return scheduleStatement(call, tables, { ...describeCall(name, args), reader, send, describe, connection: call })
+            return scheduleStatement(call, tables, clock, { ...describeCall(name, args), reader, send, describe, connection: call })
           }
         })
   }
@@ -85,6 +93,13 @@ function createReader(libsql: LibsqlModule, handle: LibsqlHandle): SqliteConnect
       return use(createReader(libsql, client)).finally(() => client.close())
     },
   }
+}
+
+/** Rewrites the statement or the batch that a method gets. */
+function shiftArgument(given: unknown, { rewrite }: ClockShift): unknown {
+  const shift = (one: LibsqlStatement): LibsqlStatement =>
+    typeof one === 'string' ? rewrite(one) : 'sql' in one ? { ...one, sql: rewrite(one.sql) } : [rewrite(one[0]), one[1]]
+  return Array.isArray(given) ? given.map(shift) : shift(given as LibsqlStatement)
 }
 
 /** Returns the SQL and the parameters that a call of a method stands for. */

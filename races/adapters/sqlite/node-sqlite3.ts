@@ -6,8 +6,10 @@ import { refuseIfFenced } from '../../scheduler/fence.ts'
 import { describeRowCount, describeValue } from '../../scheduler/step-facts.ts'
 import type { StepResult } from '../../scheduler/types.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
+import type { ClockShift } from '../sql/statement-clock.ts'
 import type { ChangedTables, SqliteConnection, SqliteRow } from './changed-tables.ts'
 import { SqliteLockWaits } from './lock-waits.ts'
+import type { SqliteClock } from './sqlite-clock.ts'
 import { scheduleStatement } from './statements.ts'
 
 type Callback = (this: unknown, error: unknown, ...results: unknown[]) => void
@@ -44,7 +46,7 @@ const queries = ['run', 'get', 'all', 'each']
 /** The methods that run no query, but must not overtake the queries before them. */
 const upkeep = ['bind', 'reset', 'finalize', 'close']
 
-export function adaptSqlite3({ patches, onModule }: AdapterEnvironment, tables: ChangedTables): AdapterSession {
+export function adaptSqlite3({ patches, onModule }: AdapterEnvironment, tables: ChangedTables, clock: SqliteClock): AdapterSession {
   const locks = new SqliteLockWaits()
   /** Maps each `Database`, and each statement that was prepared during the search, to its connection. */
   const connections = new WeakMap<Sqlite3Handle, SqliteConnection>()
@@ -93,13 +95,17 @@ export function adaptSqlite3({ patches, onModule }: AdapterEnvironment, tables: 
             const reader = findConnection(this)
             if (rawContext() !== undefined) latest = reader ?? latest
             const refusal = call === undefined && !upkeep.includes(name) ? refuseIfFenced() : undefined
-            if (call === undefined && refusal === undefined) return original?.apply(this, args)
+            const text = this.sql === undefined && typeof args[0] === 'string' ? args[0] : undefined
+            const shiftArguments = (list: unknown[], shift: ClockShift | undefined): unknown[] =>
+              text === undefined || shift === undefined ? list : list.with(0, shift.rewrite(text))
+            if (call === undefined && refusal === undefined)
+              return original?.apply(this, shiftArguments(args, text === undefined ? undefined : clock.prepareDirect(text)))
 
             const complete = name === 'each' && typeof args.at(-2) === 'function' ? takeCallback(args) : undefined
             const callback = takeCallback(args)
             // The application may reuse its arguments before the statement is sent.
             const copies = args.map((arg) => (Array.isArray(arg) ? [...arg] : arg?.constructor === Object ? { ...arg } : arg))
-            const perform = async (): Promise<Sqlite3Reply> => {
+            const perform = async (shift: ClockShift | undefined): Promise<Sqlite3Reply> => {
               const target = replacements.has(this) ? await replacements.get(this)?.() : this
               if (target === undefined) return { receiver: undefined, results: [], counts: {} }
               return new Promise((resolve, reject) => {
@@ -109,7 +115,7 @@ export function adaptSqlite3({ patches, onModule }: AdapterEnvironment, tables: 
                   else resolve({ receiver: Object(this), results, counts: name === 'run' ? { lastID, changes } : {} })
                 }
                 const send = name === 'each' ? all : original
-                send?.call(target, ...copies, receive)
+                send?.call(target, ...shiftArguments(copies, shift), receive)
               })
             }
             const deliver = ({ receiver, results, counts }: Sqlite3Reply): void => {
@@ -128,13 +134,15 @@ export function adaptSqlite3({ patches, onModule }: AdapterEnvironment, tables: 
             const reply =
               call === undefined
                 ? (refusal as Promise<never>)
-                : scheduleStatement(call, tables, {
+                : scheduleStatement(call, tables, clock, {
                     sql: upkeep.includes(name) ? name : (this.sql ?? String(args[0])),
                     parameters: copies.slice(this.sql === undefined ? 1 : 0),
                     reader,
                     connection: connection ?? sqlite3,
                     locks,
-                    send: (sql, control) => (connection === undefined ? perform() : locks.execute(connection, sql, control, perform)),
+                    fixedBy: this.sql === undefined ? undefined : 'a prepared statement of sqlite3',
+                    send: (sql, control, shift) =>
+                      connection === undefined ? perform(shift) : locks.execute(connection, sql, control, () => perform(shift)),
                     describe,
                   })
             // An error of a callback must be uncaught, as it is without the search.

@@ -3,16 +3,18 @@ import { ChangedTables } from './changed-tables.ts'
 import { adaptLibsql } from './libsql.ts'
 import { adaptSqlite3 } from './node-sqlite3.ts'
 import { PgliteSession } from './pglite.ts'
+import { SqliteClock } from './sqlite-clock.ts'
 import { adaptSynchronousClients } from './synchronous-clients.ts'
 
 /** Adapts the embedded databases. Their clients share one snapshot, since they can use the same file. */
 export function sqliteAdapter(environment: AdapterEnvironment): AdapterSession {
   const tables = new ChangedTables()
+  const clock = new SqliteClock()
   const pglite = new PgliteSession(environment, tables)
   const clients: AdapterSession[] = [
-    adaptSqlite3(environment, tables),
-    adaptLibsql(environment, tables),
-    adaptSynchronousClients(environment, tables),
+    adaptSqlite3(environment, tables, clock),
+    adaptLibsql(environment, tables, clock),
+    adaptSynchronousClients(environment, tables, clock),
     pglite,
   ]
   return {

@@ -10,6 +10,7 @@ import { currentCall, rawContext, runOutside } from '../../scheduler/context.ts'
 import type { Run } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import type { ChangedTables, SqliteRow, SyncSqliteConnection } from './changed-tables.ts'
+import type { SqliteClock } from './sqlite-clock.ts'
 import { isQuery, parseSqlite, preparedEarlier } from './statements.ts'
 
 interface Database {
@@ -32,7 +33,11 @@ interface Statement {
 type DatabaseClass = (new (file: string) => Database) & { readonly prototype: object }
 type Methods<This> = Record<string, (this: This, ...args: unknown[]) => unknown>
 
-export function adaptSynchronousClients({ patches, onModule }: AdapterEnvironment, tables: ChangedTables): AdapterSession {
+export function adaptSynchronousClients(
+  { patches, onModule }: AdapterEnvironment,
+  tables: ChangedTables,
+  clock: SqliteClock,
+): AdapterSession {
   const parse = memoize(parseSqlite)
   const connections = new WeakMap<Database, SyncSqliteConnection>()
   /** The connection and the text of each statement, as far as the search has seen them. */
@@ -85,8 +90,9 @@ export function adaptSynchronousClients({ patches, onModule }: AdapterEnvironmen
     send: () => unknown,
     statement?: Statement,
   ): unknown {
-    const run = isCompared ? currentCall()?.run : undefined
-    if (run === undefined) return send()
+    const run = currentCall()?.run
+    if (run !== undefined && text !== undefined) clock.checkSync(run, connection, text)
+    if (run === undefined || !isCompared) return send()
     const sql = text === undefined ? undefined : parse(text)
     if (sql !== undefined && isQuery(sql)) return send()
     const candidates = (connection === undefined ? [...used] : [connection]).filter((one) => one.isOpen())

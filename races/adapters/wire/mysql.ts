@@ -5,7 +5,9 @@ import { formatValue } from '../../../core/text/format-value.ts'
 import { describeRowCount, describeValue } from '../../scheduler/step-facts.ts'
 import type { StepResult } from '../../scheduler/types.ts'
 import type { AdapterEnvironment } from '../adapter.ts'
+import { resetSessionClock, shiftSessionClock } from '../sql/mysql-session.ts'
 import { parseSql } from '../sql/statement.ts'
+import type { ClockShift } from '../sql/statement-clock.ts'
 import { MysqlChannel, MysqlError, type MysqlReply } from './mysql-channel.ts'
 import {
   commands,
@@ -21,6 +23,7 @@ import {
   measurePacket,
   PayloadReader,
   readPacket,
+  readStatus,
   statusFlags,
 } from './mysql-packets.ts'
 import type { Measure, WireProtocol, WireRequest } from './protocol.ts'
@@ -164,12 +167,15 @@ class MysqlConnection extends WireSqlConnection<MysqlChannel> {
       if (isExecution && statement === undefined) return 'executes a statement that was prepared before the search'
       return statement !== undefined && command === commands.execute ? fillParameters(statement, payload) : sql
     }
-    const send = async (): Promise<MysqlReply> => {
-      const reply = await channel.request((measure) => request.forward(measure))
+    const send = async (lead?: ClockShift): Promise<MysqlReply> => {
+      // No query of ours fits between `LOAD DATA LOCAL` and its file.
+      const shift = /^\s*load\b/i.test(sql ?? '') ? undefined : lead
+      if (shift !== undefined) await shiftSessionClock(this, shift)
+      const reply = await channel.request((measure) => request.forward(measure)).finally(() => shift && resetSessionClock(this))
       const { end, columns = [] } = reply.results.at(-1) as MysqlResult
       if (statement !== undefined && columns.length > 0) statement.columns = columns
       this.#isSendingFile = channel.isMidExchange = end[0] === headers.localFile
-      if (request.call !== undefined && (this.#isSendingFile || channel.status & statusFlags.cursor))
+      if (request.call !== undefined && (this.#isSendingFile || (readStatus(end) ?? 0) & statusFlags.cursor))
         request.call.run.addUnknownIo('a MySQL cursor or file transfer')
       return reply
     }

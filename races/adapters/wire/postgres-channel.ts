@@ -28,11 +28,17 @@ export class PostgresError extends Error {
   }
 }
 
+/** A prepared statement, with the OIDs of those of its parameters' types that the server need not infer. */
+export interface PreparedSql {
+  readonly sql: string
+  readonly types: number[]
+}
+
 const authentication = { ok: 0, saslFinal: 12 }
 
 const identityQuery = `select pg_backend_pid() as ${identityMarker}, session_user::text as user, current_database()::text as database,
   '.s.PGSQL.' || current_setting('port') as "socketName",
-  (select json_object_agg(name, statement) from pg_prepared_statements where not from_sql) as statements`
+  (select json_object_agg(name, json_build_object('sql', statement, 'types', parameter_types::oid[]::int8[])) from pg_prepared_statements where not from_sql) as statements`
 
 export class PostgresChannel extends SqlChannel {
   /** The transaction status that the server last reported: `I` if idle, `T` in a transaction, and `E` in a failed one. */
@@ -68,8 +74,8 @@ export class PostgresChannel extends SqlChannel {
     return Promise.allSettled([rows, undone]).then(async () => (await rows).slice(1))
   }
 
-  /** Returns the identity of an established connection, and the texts of its named statements. */
-  async identify(): Promise<SqlIdentity & { readonly statements: Readonly<Record<string, string>> | null }> {
+  /** Returns the identity of an established connection, and its named statements. */
+  async identify(): Promise<SqlIdentity & { readonly statements: Readonly<Record<string, PreparedSql>> | null }> {
     const measure: Measure = (bytes) => measureReady()(bytes)
     const isError = (reply: Buffer): boolean => splitMessages(reply).some(({ type }) => type === 'E')
     const [[row]] = this.#decodeRows(await this.track(this.exchangeFirst(loadSerializer().query(identityQuery), measure, isError))) as [

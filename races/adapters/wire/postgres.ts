@@ -18,7 +18,8 @@ import type { StepResult } from '../../scheduler/types.ts'
 import type { AdapterEnvironment } from '../adapter.ts'
 import type { ScheduledSql } from '../sql/sql-scheduler.ts'
 import { parseSql } from '../sql/statement.ts'
-import { measureHandshake, PostgresChannel, PostgresError, throwIfFailed } from './postgres-channel.ts'
+import type { ClockShift } from '../sql/statement-clock.ts'
+import { measureHandshake, PostgresChannel, PostgresError, type PreparedSql, throwIfFailed } from './postgres-channel.ts'
 import type { Measure, WireProtocol, WireRequest } from './protocol.ts'
 import { SqlProtocolState, WireSqlConnection } from './sql-connection.ts'
 
@@ -58,8 +59,8 @@ const connectionFailure = '08006'
 const noBytes = Buffer.alloc(0)
 
 class PostgresConnection extends WireSqlConnection<PostgresChannel> {
-  /** Maps the name of each prepared statement to its SQL text. */
-  readonly #statements: Map<string, string> = new Map()
+  /** The prepared statements, by name. */
+  readonly #statements: Map<string, PreparedSql> = new Map()
   #unnamedParse: PostgresMessage | undefined
   /** The server's reply to each request of a statement. */
   readonly #replies: WeakMap<WireRequest, PostgresMessage[]> = new WeakMap()
@@ -176,11 +177,11 @@ class PostgresConnection extends WireSqlConnection<PostgresChannel> {
    */
   #execute(first: WireRequest, known: readonly BoundStatement[], answerPreparation?: (reply: Buffer) => void): Promise<Buffer> {
     let [request, statements] = [first, known]
-    const send: ScheduledSql<PostgresMessage[]>['send'] = async (unwrap) => {
+    const send: ScheduledSql<PostgresMessage[]>['send'] = async (shift, unwrap) => {
       const sendPart = async (part: WireRequest): Promise<PostgresMessage[]> => {
         const messages = splitMessages(part.bytes)
         if (messages.at(-1)?.type === 'H' && messages.some(({ type }) => type === 'E')) await unwrap?.()
-        return this.#send(part, true)
+        return this.#send(part, true, shift)
       }
       const reply = await sendPart(first)
       if (answerPreparation === undefined) return throwIfFailed(reply)
@@ -206,7 +207,7 @@ class PostgresConnection extends WireSqlConnection<PostgresChannel> {
     // In a failed transaction this fails too, and is repeated before the next statement.
     const { statements, ...identity } = (await this.channel.identify().catch(() => undefined)) ?? {}
     if ('id' in identity) this.identity = identity
-    for (const [name, sql] of Object.entries(statements ?? {})) this.#statements.set(name, sql)
+    for (const [name, statement] of Object.entries(statements ?? {})) this.#statements.set(name, statement)
   }
 
   /** Returns the statements that the messages execute. Fetching more rows of a portal is not one. */
@@ -215,7 +216,7 @@ class PostgresConnection extends WireSqlConnection<PostgresChannel> {
     return messages.flatMap(({ type, bytes }) => {
       const [[first = '', second = '']] = 'QPB'.includes(type) ? readStrings(bytes, 2) : [[]]
       if (type === 'P') parsed.set(first, second)
-      if (type === 'B') return { sql: parsed.get(second) ?? this.#statements.get(second) ?? 'execute', bind: bytes }
+      if (type === 'B') return { sql: parsed.get(second) ?? this.#statements.get(second)?.sql ?? 'execute', bind: bytes }
       return type === 'Q' ? { sql: first } : []
     })
   }
@@ -224,26 +225,20 @@ class PostgresConnection extends WireSqlConnection<PostgresChannel> {
    * Sends a request, and resolves to the reply. `#replies` gets what the client should see of it.
    * @param needsColumns whether to ask for the columns of the result if the client does not
    */
-  async #send(request: WireRequest, needsColumns = false): Promise<PostgresMessage[]> {
+  async #send(request: WireRequest, needsColumns = false, shift?: ClockShift): Promise<PostgresMessage[]> {
     const { channel } = this
-    const messages = splitMessages(request.bytes)
-    const hidden: string[] = []
-    if (channel.hasLostUnnamed && this.#unnamedParse !== undefined && usesUnnamed(messages)) {
-      messages.unshift(this.#unnamedParse)
-      hidden.push('1')
-    }
+    const own = new Set<PostgresMessage>()
+    const messages = splitMessages(request.bytes).flatMap((message) => {
+      const { parse, sent } = this.#translate(message, shift)
+      if (parse === undefined) return sent
+      own.add(parse)
+      return [parse, sent]
+    })
     const execute = messages.findLast(({ type }) => type === 'E')
-    if (needsColumns && execute !== undefined && !messages.some(({ type }) => type === 'D')) {
+    const addsDescription = needsColumns && execute !== undefined && !messages.some(({ type }) => type === 'D')
+    if (addsDescription) {
       const bytes = loadSerializer().describe({ type: 'P', name: readStrings(execute.bytes, 1)[0][0] ?? '' })
       messages.splice(messages.indexOf(execute), 0, { type: 'D', bytes })
-      hidden.push('Tn')
-    }
-    for (const message of messages.filter(({ type }) => type === 'P')) {
-      const [[name = '', sql = '']] = readStrings(message.bytes, 2)
-      this.#statements.set(name, sql)
-      if (name !== '') continue
-      this.#unnamedParse = message
-      channel.hasLostUnnamed = false
     }
     const forwarded = request.forward(measureReply(messages, this.#isAborted), joinMessages(messages))
     const reply = await channel.track(forwarded.then((bytes) => channel.receive(bytes)))
@@ -252,12 +247,47 @@ class PostgresConnection extends WireSqlConnection<PostgresChannel> {
     this.#isCopying = last === 'G' || last === 'W'
     const stream = this.#isCopying ? 'COPY stream' : reply.some(({ type }) => type === 's') ? 'cursor or stream' : undefined
     if (stream !== undefined && request.call !== undefined) request.call.run.addUnknownIo(`a PostgreSQL ${stream}`)
-    const ours = hidden.map((types) => reply.find(({ type }) => types.includes(type)))
+    const parses = messages.filter(({ type }) => type === 'P')
+    const ours = reply.filter(({ type }) => type === '1').filter((_, i) => own.has(parses[i] as PostgresMessage))
+    if (addsDescription) ours.push(...reply.filter(({ type }) => 'Tn'.includes(type)).slice(0, 1))
     this.#replies.set(
       request,
       reply.filter((message) => !ours.includes(message)),
     )
     return reply
+  }
+
+  /**
+   * Returns the message that the server gets in place of the client's, and a `Parse` of ours that must precede it. A statement with a lead
+   * runs as the unnamed one, so the client's prepared statements keep their texts.
+   */
+  #translate(
+    message: PostgresMessage,
+    shift: ClockShift | undefined,
+  ): { readonly sent: PostgresMessage; readonly parse?: PostgresMessage } {
+    const { type, bytes } = message
+    if (!'PBQ'.includes(type)) return { sent: message }
+    const [[first = '', second = ''], end] = readStrings(bytes, 2)
+    if (type === 'Q') {
+      const shifted = shift?.rewrite(first) ?? first
+      return { sent: shifted === first ? message : encodeMessage(type, `${shifted}\0`) }
+    }
+    if (type === 'P') {
+      const types = Array.from({ length: bytes.readUInt16BE(end) }, (_, i) => bytes.readUInt32BE(end + 2 + 4 * i))
+      this.#statements.set(first, { sql: second, types })
+      if (first === '') [this.#unnamedParse, this.channel.hasLostUnnamed] = [message, false]
+      return { sent: message }
+    }
+    const { sql = '', types = [] } = this.#statements.get(second) ?? {}
+    const text = shift?.rewrite(sql) ?? sql
+    if (text !== sql) {
+      this.channel.hasLostUnnamed = true
+      const sent = encodeMessage(type, Buffer.concat([Buffer.from(`${first}\0\0`), bytes.subarray(end)]))
+      return { sent, parse: { type: 'P', bytes: loadSerializer().parse({ text, types }) } }
+    }
+    if (second !== '' || !this.channel.hasLostUnnamed || this.#unnamedParse === undefined) return { sent: message }
+    this.channel.hasLostUnnamed = false
+    return { sent: message, parse: { ...this.#unnamedParse } }
   }
 }
 

@@ -165,9 +165,9 @@ export abstract class WireSqlConnection<Channel extends SqlChannel = SqlChannel>
     if (!this.isInTransaction()) this.hasSnapshot = false
     // Avoid tokenizing large fixtures.
     this.nextTakesSnapshot = call !== undefined && this.takesSnapshot(sql ?? '')
-    const send: ScheduledSql<T>['send'] = (unwrap) => {
+    const send: ScheduledSql<T>['send'] = (shift, unwrap) => {
       this.hasSnapshot ||= this.nextTakesSnapshot
-      return statement.send(unwrap)
+      return statement.send(shift, unwrap)
     }
     const { scheduler, waiting } = this.#shared
     if (call !== undefined) {
@@ -187,7 +187,7 @@ export abstract class WireSqlConnection<Channel extends SqlChannel = SqlChannel>
       })
     }
     scheduler.observe(this, sql)
-    return send().finally(scheduler.trackDirect(sql ?? statement.text()))
+    return send(scheduler.shiftDirect(this, sql)).finally(scheduler.trackDirect(sql ?? statement.text()))
   }
 
   /** Handles the request that ends the session. */

@@ -1,0 +1,186 @@
+/** Finds the places where SQL reads the clock, and tells from the words around each what becomes of the reading. */
+import type { ClockDialect, SqlText } from './sql-text.ts'
+
+/** An expression that reads the clock. */
+export interface ClockRead {
+  /** Its first and last token. */
+  readonly first: number
+  readonly last: number
+  /** The function or keyword. */
+  readonly name: string
+  /** Whether an adapter can add a lead to it. */
+  readonly isMovable: boolean
+}
+
+export const postgresClockTypes: Readonly<Record<string, string>> = {
+  current_timestamp: 'timestamptz',
+  localtimestamp: 'timestamp',
+  current_time: 'timetz',
+  localtime: 'time',
+  current_date: 'date',
+}
+
+const findRead: Readonly<Record<ClockDialect, (text: SqlText, i: number) => ClockRead | undefined>> = {
+  postgres(text, i) {
+    const [name, before] = [text.nameAt(i), text.at(i - 1)]
+    const read = { first: i, last: text.at(i + 1) === '(' ? text.skip(i + 1) - 1 : i, name, isMovable: true }
+    if (Object.hasOwn(postgresClockTypes, text.at(i))) return before === '.' || before === 'as' ? undefined : read
+    if (/^'(now|today|tomorrow|yesterday)(\(\))?'$/i.test(name))
+      return /^(time|date|zone|[<>]|: : (text : : )?(time|date))/.test(
+        text.at(i + 1) === ':' ? text.tokens.slice(i + 1, i + 7).join(' ') : before,
+      )
+        ? { ...read, last: i, isMovable: false }
+        : undefined
+    if (read.last === i || (before === '.' && text.nameAt(i - 2) !== 'pg_catalog')) return undefined
+    if (/^(now|(transaction|statement|clock)_timestamp)$/.test(name) && read.last === i + 2)
+      return { ...read, first: before === '.' ? i - 2 : i }
+    const readsItself = name === 'timeofday' || (name === 'age' && text.listItems(i + 2, read.last).length === 1)
+    return readsItself ? { ...read, isMovable: false } : undefined
+  },
+  mysql(text, i) {
+    const name = text.at(i)
+    const isCall =
+      text.at(i + 1) === '(' && (/^(now|sysdate|cur(date|time))$/.test(name) || (name === 'unix_timestamp' && text.at(i + 2) === ')'))
+    if (text.at(i - 1) === '.' || !(isCall || /^((current|utc)_(timestamp|date|time)|localtime(stamp)?)$/.test(name))) return undefined
+    return { first: i, last: text.at(i + 1) === '(' ? text.skip(i + 1) - 1 : i, name, isMovable: name !== 'sysdate' }
+  },
+  sqlite(text, i) {
+    const name = text.at(i)
+    if (/^current_(timestamp|date|time)$/.test(name))
+      return /^(\.|as|\[)$/.test(text.at(i - 1)) ? undefined : { first: i, last: i, name, isMovable: true }
+    if (text.at(i + 1) !== '(' || !/^(date|time|datetime|julianday|unixepoch|strftime|timediff)$/.test(name)) return undefined
+    const last = text.skip(i + 1) - 1
+    const items = last === i + 2 ? [] : text.listItems(i + 2, last)
+    const isNow = (item: number | undefined): boolean => item === undefined || /^['"](now|subsec(ond)?)'?$/i.test(text.at(item))
+    const readsClock = name === 'timediff' ? items.some(isNow) : isNow(items[name === 'strftime' ? 1 : 0])
+    return readsClock ? { first: i, last, name, isMovable: name !== 'timediff' } : undefined
+  },
+}
+
+/** Matches every text that can read the clock without calling a user's function. */
+export const mayReadClock: RegExp = /now|current_|time|date\s*\(|\bage\b|utc_|julianday|unixepoch|today|tomorrow|yesterday/i
+
+/** @param isClockFunction tells the user's functions that return a reading of the real clock */
+export function listClockReads(text: SqlText, dialect: ClockDialect, isClockFunction?: (name: string) => boolean): ClockRead[] {
+  return text.tokens.flatMap((_, i) => {
+    const read = findRead[dialect](text, i)
+    const name = text.nameAt(i)
+    if (read !== undefined || text.at(i + 1) !== '(' || !isClockFunction?.(name)) return read ?? []
+    return { first: i, last: text.skip(i + 1) - 1, name, isMovable: false }
+  })
+}
+
+/** A column that gets a reading of the clock. A missing member stands for any. */
+export interface ClockColumn {
+  readonly table: string | undefined
+  readonly column: string | undefined
+}
+
+/** What becomes of a reading. A comparison lists the names in its condition. */
+export type ClockUse =
+  | { readonly kind: 'compared'; readonly names: readonly string[] }
+  | ({ readonly kind: 'stored' } & ClockColumn)
+  | { readonly kind: 'assigned'; readonly variable: string }
+  | { readonly kind: 'returned' }
+
+const conditionStart = /^(where|on|having|when|if|elsif|elseif|while|check|using|by|and|or)$/
+const clauseStart = /^(set|values|select|returning|return|;|begin|declare|then|else|loop)$/
+/** Match the tokens that end a `SELECT` or `RETURNING` list, and one of its items. */
+export const listEnd: RegExp = /^(from|into|where|group|having|window|order|limit|offset|fetch|for|union|intersect|except|on|returning)$/
+export const itemEnd: RegExp = new RegExp(`^,$|${listEnd.source}`)
+
+export function classifyRead(text: SqlText, { first, last, name }: Pick<ClockRead, 'first' | 'last' | 'name'>): ClockUse {
+  const clause = findClause(text, first)
+  const keyword = text.at(clause)
+  if (conditionStart.test(keyword)) {
+    let end = last + 1
+    while (end < text.tokens.length && !/^(and|or|;|then|order|group|returning)$/.test(text.at(end))) end++
+    const start =
+      text.at(clause) === 'and' && text.tokens.slice(findClause(text, clause), clause).includes('between')
+        ? findClause(text, clause)
+        : clause
+    return { kind: 'compared', names: listNames(text, start, end) }
+  }
+  const listStart = keyword === 'values' ? findAncestor(text, first, clause) + 1 : clause + 1
+  const items = /^(set|values|select|returning)$/.test(keyword) ? text.listItems(listStart, first) : [listStart]
+  const start = items.at(-1) as number
+  const end = text.find(start, itemEnd)
+  const isComparison = (token: string, i: number): boolean =>
+    /^(<|between|overlaps)$/.test(token) || (token === '>' && !/[-=#>]/.test(text.sql[(text.starts[start + i] as number) - 1] ?? ''))
+  // The conditions of a `CASE` do not concern its results.
+  const appliesToRead = (i: number): boolean => text.at(text.parents[i] as number) !== 'case' && findAncestor(text, first, i) >= 0
+  const tokens = text.tokens.slice(start, end).map((token, i) => (appliesToRead(start + i) ? token : ''))
+  // An age is computed in order to be compared, if only by the application.
+  const isAge =
+    /^(age|timediff)$/.test(name) ||
+    (/^(select|returning|return)$/.test(keyword) &&
+      tokens.some((token, i) => token === '-' && !/^(interval|[\d'])/.test(tokens[i + 1] ?? '')))
+  if (isAge || tokens.some(isComparison)) return { kind: 'compared', names: listNames(text, start, end) }
+
+  const statement = text.findStatement(first)
+  const verb = text.tokens.findLastIndex(
+    (token, i) => i >= statement && i < clause && /^(insert|update)$/.test(token) && text.at(i - 1) !== 'do',
+  )
+  const target = verb < 0 ? undefined : readTarget(text, verb)
+  if (keyword === 'set')
+    return { kind: 'stored', table: target?.table, column: text.at(start) === '(' ? undefined : text.nameAt(text.find(start, /^=$/) - 1) }
+  if (target !== undefined && keyword !== 'returning') {
+    const isRow = text.parents[clause] === text.parents[verb]
+    return { kind: 'stored', table: target.table, column: isRow ? target.columns?.[items.length - 1] : undefined }
+  }
+  const into = keyword === 'select' ? text.find(clause + 1, /^into$/) : -1
+  const isAssignment = /^(;|begin|declare|then|else|loop)$/.test(keyword)
+  const assigned = isAssignment
+    ? start
+    : text.at(into) === 'into'
+      ? text.listItems(into + 1, text.find(into + 1, /^from$/))[items.length - 1]
+      : undefined
+  if (assigned === undefined) return { kind: 'returned' }
+  if (text.at(assigned) === 'new') return { kind: 'stored', table: undefined, column: text.nameAt(assigned + 2) }
+  return { kind: 'assigned', variable: text.nameAt(assigned) }
+}
+
+/** The table that an `INSERT` or `UPDATE` names. */
+export interface WriteTarget {
+  readonly schema: string | undefined
+  readonly table: string
+  /** The columns that an `INSERT` lists. */
+  readonly columns: readonly string[] | undefined
+  /** The token after the name and its alias, which opens the list of columns if there is one. */
+  readonly next: number
+}
+
+export function readTarget(text: SqlText, verb: number): WriteTarget {
+  let at = verb + (text.at(verb + 1) === 'or' ? 3 : 1)
+  while (/^(into|from|only|ignore)$/.test(text.at(at))) at++
+  const schema = text.at(at + 1) === '.' ? text.nameAt(at) : undefined
+  if (schema !== undefined) at += 2
+  const next = at + (text.at(at + 1) === 'as' ? 3 : 1)
+  const hasColumns = text.at(next) === '(' && !/^(select|with|values|\()$/.test(text.at(next + 1))
+  const columns = hasColumns ? text.listItems(next + 1, text.skip(next) - 1).map((item) => text.nameAt(item)) : undefined
+  return { schema, table: text.nameAt(at), columns, next }
+}
+
+/** Returns the keyword that begins the innermost clause or condition around a token, or -1. */
+export function findClause(text: SqlText, from: number): number {
+  let level = text.parents[from] as number
+  for (let i = from - 1; i >= 0; i--) {
+    if (i === level) level = text.parents[i] as number
+    if (text.parents[i] !== level) continue
+    // The result of a `CASE` is used as the whole expression is.
+    if (text.at(level) === 'case' && /^(then|else)$/.test(text.at(i))) i = level + 1
+    else if (text.matches(i, conditionStart) || text.matches(i, clauseStart)) return i
+  }
+  return -1
+}
+
+/** Returns the token at the level of `sibling` that is or encloses a token. */
+function findAncestor(text: SqlText, from: number, sibling: number): number {
+  let i = from
+  while (i >= 0 && text.parents[i] !== text.parents[sibling]) i = text.parents[i] as number
+  return i
+}
+
+export function listNames(text: SqlText, start: number = 0, end: number = text.tokens.length): string[] {
+  return text.tokens.slice(Math.max(0, start), end).flatMap((token) => (/^["\p{L}_]/u.test(token) ? token.replace(/^"/, '') : []))
+}

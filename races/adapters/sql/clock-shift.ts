@@ -1,0 +1,185 @@
+/**
+ * Rewrites a statement of PostgreSQL or SQLite so that it reads the clock plus a lead. Types and column names stay as they are. Only queries
+ * and writes are rewritten, so no lead ends up in a schema.
+ */
+
+import {
+  type ClockColumn,
+  type ClockRead,
+  findClause,
+  itemEnd,
+  listClockReads,
+  listEnd,
+  postgresClockTypes,
+  readTarget,
+} from './clock-reads.ts'
+import { type ClockDialect, SqlText } from './sql-text.ts'
+
+/** The columns of a table in order, each with the expression of its default if that may read the clock. */
+export type ColumnDefaults = readonly { readonly name: string; readonly expression: string | null; readonly isWritable: boolean }[]
+
+export interface ShiftContext {
+  readonly dialect: ClockDialect
+  /** The lead of the present. */
+  readonly leadMs: number
+  /** The lead at the start of the transaction, which PostgreSQL's `now()` returns. */
+  readonly transactionLeadMs: number
+  /** Returns the columns of a table, or `undefined` if it is not certain which table the name denotes. */
+  readonly findDefaults: (schema: string | undefined, table: string) => ColumnDefaults | undefined
+}
+
+export interface ShiftedSql {
+  readonly sql: string
+  /** The columns whose defaults the statement now spells out, or sets itself. */
+  readonly covered: readonly ClockColumn[]
+}
+
+/** Replaces the text from `start` up to `end`. */
+type Edit = readonly [start: number, end: number, text: string]
+
+export function shiftSql(text: SqlText, context: ShiftContext): ShiftedSql {
+  const edits = listClockReads(text, context.dialect).flatMap((read) =>
+    read.isMovable && isExecuted(text, read.first) ? shiftRead(text, read, context) : [],
+  )
+  const covered: ClockColumn[] = []
+  for (const [i, token] of text.tokens.entries())
+    if (token === 'insert' && /^(into|or)$/.test(text.at(i + 1)) && isExecuted(text, i))
+      edits.push(...spellDefaults(text, i, context, covered))
+  let [sql, offset] = ['', 0]
+  // Several readings in one column have the same alias.
+  for (const [start, end, replacement] of new Map(edits.toSorted((a, b) => a[0] - b[0]).map((edit) => [String(edit), edit])).values()) {
+    sql += text.sql.slice(offset, start) + replacement
+    offset = end
+  }
+  return { sql: sql + text.sql.slice(offset), covered }
+}
+
+/** Returns whether a token belongs to a query or a write that runs now, as opposed to a definition. */
+function isExecuted(text: SqlText, i: number): boolean {
+  const statement = text.findStatement(i)
+  // The body of a trigger, a rule or a function in standard SQL has semicolons.
+  const followsBody =
+    statement > 0 && /\bcreate (\S+ ){0,2}(trigger|rule|function|procedure) /.test(text.tokens.slice(0, statement).join(' '))
+  return !followsBody && /^(select|insert|replace|update|delete|merge|with|values|call|execute|declare|\()$/.test(text.at(statement))
+}
+
+function shiftRead(text: SqlText, read: ClockRead, context: ShiftContext): Edit[] {
+  return context.dialect === 'sqlite' ? shiftSqliteRead(text, read, context.leadMs) : [shiftPostgresRead(text, read, context)]
+}
+
+function shiftPostgresRead(text: SqlText, { first, last, name }: ClockRead, { leadMs, transactionLeadMs }: ShiftContext): Edit {
+  const isPresent = /^(statement|clock)_/.test(name)
+  const [start, end] = [text.starts[first] as number, text.ends[last] as number]
+  const precision = Object.hasOwn(postgresClockTypes, name) ? text.sql.slice(text.ends[first], end) : ''
+  const sum = `pg_catalog.${isPresent ? name : 'now'}() + interval '${(isPresent ? leadMs : transactionLeadMs) / 1000} seconds'`
+  const value = `cast(${sum} as ${postgresClockTypes[name] ?? 'timestamptz'}${precision})`
+  // A subquery gives its name to a column, also through a cast.
+  return [start, end, mayNameColumn(text, first, last) ? `(select ${value} as "${name}")` : value]
+}
+
+/** Returns whether PostgreSQL may name a column of the result after the expression from `first` to `last`. */
+function mayNameColumn(text: SqlText, first: number, last: number): boolean {
+  const clause = findClause(text, first)
+  const [before, after] = [text.at(first - 1), text.at(last + 1)]
+  if (!/^(select|returning)$/.test(text.at(clause))) return false
+  for (let group = text.parents[first] as number; group > clause; group = text.parents[group] as number) {
+    // An expression with columns must look the same wherever `GROUP BY` or `ORDER BY` repeats it.
+    const keepsName =
+      text.at(group) === 'case' ? !text.tokens.includes('by') : /^(cast|select|distinct|returning|[,(])$/.test(text.at(group - 1))
+    if (!keepsName) return false
+  }
+  return (
+    /^(select|distinct|all|returning|else|[,()])$/.test(before) &&
+    (itemEnd.test(after) || /^([:;)]|end|)$/.test(after) || (after === 'as' && before === '('))
+  )
+}
+
+function shiftSqliteRead(text: SqlText, { first, last, name }: ClockRead, leadMs: number): Edit[] {
+  const modifier = `'${leadMs / 1000} seconds'`
+  const edits: Edit[] = []
+  if (first === last) {
+    const call = `${name === 'current_timestamp' ? 'datetime' : name.slice('current_'.length)}('now', ${modifier})`
+    edits.push([text.starts[first] as number, text.ends[first] as number, call])
+  } else {
+    const time = last === first + 2 ? undefined : text.listItems(first + 2, last)[name === 'strftime' ? 1 : 0]
+    if (time === undefined) edits.push(insertBefore(text, last, `${name === 'strftime' ? ', ' : ''}'now', ${modifier}`))
+    else edits.push(insertAfter(text, time, `, ${modifier}`))
+  }
+  // SQLite names a column without an alias after the text of its expression.
+  for (let level = text.parents[first] as number, i = first - 1; i >= 0; i--) {
+    if (i === level) level = text.parents[i] as number
+    if (text.parents[i] !== level || !/^(select|returning)$/.test(text.at(i))) continue
+    const listStart = i + (/^(distinct|all)$/.test(text.at(i + 1)) ? 2 : 1)
+    const start = text.listItems(listStart, first).at(-1) as number
+    const end = text.find(start, itemEnd) - 1
+    const isWord = (token: string): boolean => /^["'\p{L}_]/u.test(token)
+    const endsWithOperand =
+      /^([^\p{L}\w"')?]|and|or|is|not|like|glob|in|collate|escape)$/u.test(text.at(end - 1)) ||
+      /^(end|isnull|notnull|null)$/.test(text.at(end))
+    const hasAlias = end > start && isWord(text.at(end)) && !endsWithOperand
+    const isInList = text.find(listStart, listEnd) > first
+    if (isInList && !hasAlias) edits.push(insertAfter(text, end, ` as ${quoteName(text.sql.slice(text.starts[start], text.ends[end]))}`))
+  }
+  return edits
+}
+
+/** Makes an `INSERT` give the defaults that read the clock as values, which have the lead. It adds their columns to `covered`. */
+function spellDefaults(text: SqlText, verb: number, context: ShiftContext, covered: ClockColumn[]): Edit[] {
+  const { schema, table, columns: listed, next } = readTarget(text, verb)
+  const columns = context.findDefaults(schema, table) ?? []
+  const values = new Map<string, string>()
+  const fold = (name: string): string => (context.dialect === 'sqlite' ? name.toLowerCase() : name)
+  for (const { name, expression, isWritable } of columns) {
+    if (expression === null || !isWritable) continue
+    const [prefix, suffix] = ['values (', ')']
+    const { sql } = shiftSql(new SqlText(prefix + expression + suffix, context.dialect), context)
+    if (sql !== prefix + expression + suffix) values.set(fold(name), sql.slice(prefix.length, -suffix.length))
+  }
+  if (values.size === 0) return []
+
+  let source = listed === undefined ? next : text.skip(next)
+  if (text.at(source) === 'overriding') source += 3
+  const edits: Edit[] = []
+  const rows = text.at(source) === 'values' ? text.listItems(source + 1, text.find(source + 1, /^(on|returning|union|order)$/)) : []
+  const width = rows[0] === undefined ? 0 : text.listItems(rows[0] + 1, text.skip(rows[0]) - 1).length
+  const given = (listed ?? columns.slice(0, width).map(({ name }) => name)).map(fold)
+  const missing = [...values.keys()].filter((name) => !given.includes(name))
+  const [names, expressions] = [missing.map(quoteName).join(', '), missing.map((name) => values.get(name)).join(', ')]
+  if (text.at(source) === 'default') {
+    edits.push([text.starts[source] as number, text.ends[source + 1] as number, `(${names}) values (${expressions})`])
+  } else if (rows.length > 0) {
+    for (const row of rows) {
+      for (const [i, item] of text.listItems(row + 1, text.skip(row) - 1).entries()) {
+        const value = text.at(item) === 'default' ? values.get(given[i] ?? '') : undefined
+        if (value !== undefined) edits.push([text.starts[item] as number, text.ends[item] as number, value])
+      }
+      if (missing.length > 0) edits.push(insertBefore(text, text.skip(row) - 1, `, ${expressions}`))
+    }
+  } else {
+    const select = text.at(source) === 'with' ? text.find(source, /^select$/) : source + (text.at(source) === '(' ? 1 : 0)
+    const isCompound = /^(union|intersect|except)$/.test(text.at(text.find(select, /^(union|intersect|except)$/)))
+    if (listed === undefined || text.at(select) !== 'select' || isCompound || text.at(text.skip(source)) === 'union') return []
+    const listStart = text.at(select + 2) === 'on' ? text.skip(select + 3) : select + 1
+    if (missing.length > 0) edits.push(insertAfter(text, text.find(listStart, listEnd) - 1, `, ${expressions}`))
+  }
+  if (missing.length > 0 && text.at(source) !== 'default')
+    edits.push(
+      listed === undefined
+        ? insertBefore(text, next, `(${given.map(quoteName).join(', ')}, ${names}) `)
+        : insertBefore(text, text.skip(next) - 1, `, ${names}`),
+    )
+  for (const column of values.keys()) covered.push({ table, column })
+  return edits
+}
+
+function insertBefore({ starts }: SqlText, token: number, text: string): Edit {
+  return [starts[token] as number, starts[token] as number, text]
+}
+
+function insertAfter({ ends }: SqlText, token: number, text: string): Edit {
+  return [ends[token] as number, ends[token] as number, text]
+}
+
+function quoteName(name: string): string {
+  return `"${name.replaceAll('"', '""')}"`
+}

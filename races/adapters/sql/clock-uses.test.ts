@@ -1,0 +1,40 @@
+import { expect, it } from 'vitest'
+import { ClockAnalysis } from './clock-uses.ts'
+
+const functions: Record<string, string> = { wall: 'select pg_catalog.now()', again: 'select again()' }
+const inspect = (code: string) =>
+  new ClockAnalysis('postgres', { findTables: () => [], listFunctionSources: (name) => (name in functions ? [functions[name] as string] : []) }).inspect(code, 'it')
+
+it.each([
+  'update jobs set owner = 1 where until < now()',
+  'select * from jobs j join slots s on s.day = current_date',
+  'select until <= clock_timestamp() from jobs',
+  'select now() - started_at from jobs',
+  'begin if new.until < now() then raise exception; end if; end',
+  'update jobs set state = case when until < now() then 1 else 2 end',
+  'declare t timestamptz := now(); begin delete from jobs where until < t; end',
+  'begin select now() into t; delete from jobs where until < t; end',
+  'delete from jobs where until < app.wall()',
+  "begin execute 'delete from jobs where until < now()'; end",
+  "select * from jobs where until < 'now'::timestamptz",
+])('finds the comparison in %s', (code) => {
+  expect(inspect(code).obstacle).toBe('it')
+})
+
+it.each([
+  ['begin new.updated_at := now(); return new; end', undefined, 'updated_at'],
+  ['begin if new.a <> old.a then new.updated_at = now(); end if; end', undefined, 'updated_at'],
+  ["update jobs set a = 1, until = now() + interval '5s' where id > 1", 'jobs', 'until'],
+  ['update jobs set done_at = case when a > 1 then now() end', 'jobs', 'done_at'],
+  ["insert into audit (op, at) values (data ->> 'op', now())", 'audit', 'at'],
+  ['insert into audit select now(), new.*', 'audit', undefined],
+  ['insert into jobs values (1) on conflict (id) do update set seen = now()', 'jobs', 'seen'],
+  ['declare t timestamptz := now(); begin update jobs set seen = t; end', 'jobs', 'seen'],
+])('knows that %s only stores a reading', (code, table, column) => {
+  expect(inspect(code)).toMatchObject({ compares: false, stamped: [{ table, column }] })
+})
+
+it.each(["select * from t where a < 'now()x' and b = 'now' -- or now()", 'select t.current_date, app.now(), age(a, b), again() from t'])(
+  'finds no reading in %s',
+  (code) => expect(inspect(code).reads).toBe(false),
+)
