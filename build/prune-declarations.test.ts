@@ -15,7 +15,7 @@ export declare function resume(engine: Engine, cache: Cache): void;
 export {};
 `,
     engine: 'type Bits = number;\nexport type Seed = Bits;\nexport declare class Engine {\n}\nexport {};\n',
-    result: 'export type Result = true;\nexport type Draft = false;\n',
+    result: 'export type Result = \n/** Holds. */\ntrue;\nexport type Draft = false;\n',
   }
   expect(Object.fromEntries(pruneDeclarations(['entry'], (module) => files[module] as string))).toEqual({
     entry: files['entry'],
@@ -28,6 +28,6 @@ export declare function run(options: Options): import('./result.ts').Result;
 export {};
 `,
     engine: 'type Bits = number;\nexport type Seed = Bits;\nexport {};\n',
-    result: 'export type Result = true;\n',
+    result: 'export type Result = \n/** Holds. */\ntrue;\n',
   })
 })

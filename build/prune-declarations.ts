@@ -1,7 +1,7 @@
 /**
  * Removes the declarations that no entry point refers to. The compiler emits every export of every imported module, and most are internal.
  *
- * It relies on the compiler's layout, in which each statement begins in the first column. A statement refers to every name that occurs in
+ * It relies on the compiler's layout, in which each statement begins with a keyword in the first column. A statement refers to every name that occurs in
  * it outside comments, which may keep too much but never too little.
  */
 import { posix } from 'node:path'
@@ -9,6 +9,10 @@ import { getOrMake } from '../core/get-or-make.ts'
 
 /** Stands for all the exports of a module. */
 const everything = '*'
+
+/** Matches the comments before a statement and its keyword. The comments on the members of a union also begin in the first column. */
+const opening = String.raw`(?:^/\*(?:[^*]|\*(?!/))*\*/\n)*^(?:import|export|declare|type|interface) `
+const statementPattern = new RegExp(String.raw`${opening}.*\n(?:(?!${opening}).*\n)*`, 'gm')
 
 interface DeclarationStatement {
   readonly text: string
@@ -62,7 +66,7 @@ export function pruneDeclarations(entries: readonly string[], read: (module: str
 }
 
 function parse(text: string): DeclarationStatement[] {
-  return (text.match(/(?:^\/\*[\s\S]*?\*\/\n)*^[a-z].*\n(?:(?![a-z]|\/\*).*\n)*/gm) ?? []).map((statement) => {
+  return (text.match(statementPattern) ?? []).map((statement) => {
     const code = statement.replace(/^ *\/\*[\s\S]*?\*\/\n/gm, '')
     const list = /^(?:import|export) (?:type )?\{(.*?)\}/.exec(code)?.[1]
     return {
