@@ -55,7 +55,7 @@ const customShapes: Readonly<Record<string, CustomShape>> = {
   '100 of 100 calls, violated': { ...shortShape, histories: 100, isStale: true },
 }
 /** The pass over valid histories that counts as warm. */
-const warmPass = 4
+const warmPass = 3
 const smokeOperations = 100
 const limitSeconds = 10
 
