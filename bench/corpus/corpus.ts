@@ -19,6 +19,7 @@ import { handlers } from './subjects/handlers.ts'
 import { locks } from './subjects/locks.ts'
 import { objects } from './subjects/objects.ts'
 import { packages } from './subjects/packages.ts'
+import { redisWorkers } from './subjects/redis-workers.ts'
 import { replayed } from './subjects/replayed.ts'
 import { replicas } from './subjects/replicas.ts'
 import { reportedLocks, reportedObjects, reportedPrograms } from './subjects/reported.ts'
@@ -41,7 +42,7 @@ const onNode: readonly CorpusCase[] = [
   ...systems.flatMap((subject) => listSystemCases(subject)),
   ...workloads.flatMap(listWorkloadCases),
   ...Object.entries({ ...protocols, ...stores }).flatMap(([name, protocol]) => listClusterCases(name, protocol)),
-  ...replicas.flatMap(listReplicaCases),
+  ...[...replicas, ...redisWorkers].flatMap(listReplicaCases),
   ...raftCases,
   ...replayed.flatMap(listReplayCases),
   ...workerCases,

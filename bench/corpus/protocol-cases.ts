@@ -10,13 +10,15 @@ import { formatInstallNote, type Untyped } from './releases.ts'
 
 type ReplicaOptions = ClusterOptions<Untyped> | ClusterProgramOptions
 
-/** Replicas with a bug that violates `eventual`, and its fix. */
+/** A cluster with a bug, and its fix. */
 export interface ReplicaSubject {
   readonly name: string
   /** The package, if there is one. examples/found installs its two releases as `NAME-buggy` and `NAME-fixed`. */
   readonly package?: string
   /** Whether a search takes so long that the subject gets only one seed. */
   readonly isSlow?: boolean
+  /** The property that the bug violates; `eventual` by default. */
+  readonly property?: string
   /** Matches the first line of the bug's report. */
   readonly symptom: RegExp
   create(isFixed: boolean): ReplicaOptions | Promise<ReplicaOptions>
@@ -49,7 +51,7 @@ export function listClusterCases(name: string, { bugs, create }: TestProtocol): 
 
 export function listReplicaCases(subject: ReplicaSubject): CorpusCase[] {
   const isBug = ({ property, message }: ClusterError): boolean =>
-    property === 'eventual' && subject.symptom.test(message.split('\n')[0] as string)
+    property === (subject.property ?? 'eventual') && subject.symptom.test(message.split('\n')[0] as string)
   return (subject.isSlow ? seeds.slice(0, 1) : seeds).map((seed) => ({
     subject: subject.name,
     entryPoint: 'checkCluster',

@@ -70,7 +70,7 @@ export class ServerNode {
     const send = frameConnection(socket, (bytes) =>
       session.split(bytes).map((request) => {
         const text = node.simulator.log === null ? undefined : request.describe()
-        const exchange = text && { request: text }
+        const exchange = text === undefined || text.isUnknown ? undefined : { request: text }
         if (exchange !== undefined) exchanges.set(request, exchange)
         return { text: text?.shown, exchange, receive: () => this.#run(() => session.execute(request)) }
       }),

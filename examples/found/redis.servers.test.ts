@@ -1,5 +1,6 @@
 /** Locks, queues and rate limiters backed by Redis, used by three concurrent clients with separate connections. */
 
+import { checkCluster } from 'counterpoint/cluster'
 import { type Recorder, type RecordingClient, recorder } from 'counterpoint/histories'
 import { counter, queue } from 'counterpoint/properties'
 import { checkRaces } from 'counterpoint/races'
@@ -112,6 +113,28 @@ describe.skipIf(reason !== '')(`on Redis${reason}`, () => {
     })
     await Promise.all([jobs, ...workers].map((one) => one.close()))
     expect(record).toBeLinearizable(queue)
+  })
+
+  describe.each(['groupmq-buggy', 'groupmq-fixed'].map((name) => [withVersion(name), name]))('%s', (_, name) => {
+    it('accepts no job once Redis has restarted', async (context) => {
+      const check = checkCluster({
+        programs: { producer: { entry: './programs/groupmq-producer.js', env: { PACKAGE: name } }, redis: { server: 'redis' } },
+        calls: { add: (producer, data) => producer.add(data) },
+        eventually: { acceptsJobs: ({ producer }) => producer[0].add(0).then(() => true) },
+        runs: 100,
+        quiet: true,
+      })
+      expect(await reportViolation(check, context)).toMatch(/acceptsJobs is violated: NOSCRIPT.*redis crashes/s)
+    })
+
+    it('accepts no job once Redis has lost its scripts, without Counterpoint', async () => {
+      const { Queue } = await import(name)
+      const jobs = new Queue({ redis: clients[0], namespace: name })
+      const add = () => jobs.add({ groupId: 'group', data: 1 })
+      await add()
+      await clients[1]?.script('FLUSH')
+      await expect(add().catch(add)).rejects.toThrow('NOSCRIPT')
+    })
   })
 
   describe(`${withVersion('rate-limiter-flexible')} with blockDuration`, () => {

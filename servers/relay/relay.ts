@@ -66,6 +66,8 @@ export interface RequestText {
   readonly shown: string
   /** The code that it executes, such as a statement with its placeholders, or the source of a script. */
   readonly code: string
+  /** Whether the server lacks that code, so that no step matches the request. Reports still show it and its error. */
+  readonly isUnknown?: boolean
 }
 
 export interface RelayReply {

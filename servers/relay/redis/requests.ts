@@ -11,6 +11,8 @@ export interface RedisRelayRequest extends RelayRequest {
   readonly name: string
   readonly args: readonly string[]
   readonly bytes: Buffer
+  /** Whether reports show the request and its reply. The commands of a transaction appear in its EXEC. */
+  readonly isShown: boolean
   /**
    * The script of EVAL or EVALSHA. An EVALSHA whose script is unknown as it is sent gets NOSCRIPT, as if it had arrived at once. Otherwise a
    * script could run that no step of a model has recognized.
@@ -57,11 +59,10 @@ export class RedisRequestSplitter {
     const digest = name.startsWith('evalsha') ? first.toLowerCase() : ''
     const source = isEval ? first : (this.#loaded.get(digest) ?? this.#sent.get(digest))
     const queued = this.#queued
-    const describe = (): RequestText | undefined => {
-      if (name === 'exec' && queued !== undefined) return describeTransaction(queued)
-      return queued !== undefined || name === 'multi' ? undefined : describeCommand(request)
-    }
-    const request = { name, args, bytes, source, describe }
+    const isShown = queued === undefined ? name !== 'multi' && !handshake.test(name) : name === 'exec'
+    const describe = (): RequestText | undefined =>
+      isShown ? (queued ? describeTransaction(queued) : describeCommand(request)) : undefined
+    const request = { name, args, bytes, source, isShown, describe }
     if (name === 'multi') this.#queued ??= []
     else if (name === 'exec' || name === 'discard' || name === 'reset') this.#queued = undefined
     else queued?.push(request)
@@ -70,13 +71,13 @@ export class RedisRequestSplitter {
 }
 
 function describeTransaction(requests: readonly RedisRelayRequest[]): RequestText {
-  const texts = requests.flatMap((request) => describeCommand(request) ?? [])
+  const texts = requests.filter(({ name }) => !handshake.test(name)).map(describeCommand)
   const join = (part: keyof RequestText): string => ['MULTI', ...texts.map((text) => text[part]), 'EXEC'].join('; ')
   return { shown: shorten(join('shown'), maxShownLength), code: join('code') }
 }
 
-function describeCommand({ name, args, source }: RedisRelayRequest): RequestText | undefined {
-  if (handshake.test(name) || (name.startsWith('evalsha') && source === undefined)) return undefined
+function describeCommand({ name, args, source }: RedisRelayRequest): RequestText {
+  if (name.startsWith('evalsha') && source === undefined) return { shown: 'EVALSHA of an unknown script', code: '', isUnknown: true }
   const words = args.map((arg) => Buffer.from(arg, 'latin1'))
   if (source === undefined) {
     const code = formatRequest({ name, args: words })

@@ -55,7 +55,7 @@ export class RedisSession {
 
   write(value: RespValue, request?: RedisRelayRequest): void {
     const bytes = encodeValue(value, this.version)
-    const describe = () => (request === undefined || request.describe() !== undefined ? describeRedisReply(bytes) : undefined)
+    const describe = () => (request?.isShown === false ? undefined : describeRedisReply(bytes))
     this.#client.write({ bytes, request, describe })
   }
 

@@ -1,0 +1,313 @@
+/** Tests Redis as a node: its clock, its randomness, its crashes, the search, and the safety of a user's server. */
+import { spawn } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { once } from 'node:events'
+import { Redis } from 'ioredis'
+import { expect, it, onTestFinished } from 'vitest'
+import { type ClusterProgramOptions, checkCluster } from '../../api/cluster.ts'
+import { counter } from '../../properties/index.ts'
+import { RedisRequestSplitter } from '../../servers/relay/redis/requests.ts'
+import { encodeValue } from '../../servers/wire/resp.ts'
+import type { Untyped } from '../disk.ts'
+import { epochMs } from '../engine/simulator.ts'
+import type { ClusterProgram } from '../programs/options.ts'
+import { createProject } from '../testing/project.ts'
+import { describeServer, redisProducts, runOnNode } from './testing/redis-servers.ts'
+
+const hourMs = 3_600_000
+
+function connect(url: string): Redis {
+  const redis = new Redis(url)
+  onTestFinished(() => redis.disconnect())
+  return redis
+}
+
+function runWithClient<T>(db: ClusterProgram, body: (redis: Untyped, node: Untyped) => Promise<T>): Promise<T> {
+  return runOnNode(db, (node) => body(new node.Redis('redis://db'), node))
+}
+
+const service = `
+import { randomUUID } from 'node:crypto'
+import { Redis } from 'ioredis'
+const connect = () => new Redis('redis://db', { autoResendUnfulfilledCommands: false, commandTimeout: 5000 }).on('error', () => {})
+const redis = connect()
+const guarded = (code) => "if redis.call('get', 'lock') == ARGV[1] then " + code + " return 1 end"
+export const read = async () => Number(await redis.get('n'))
+const increments = {
+  'reads and writes': async () => redis.set('n', (await read()) + 1),
+  INCR: () => redis.incr('n'),
+  async locks() {
+    while (!(await redis.set('lock', 1, 'PX', 500, 'NX'))) await new Promise((resolve) => setTimeout(resolve, 200))
+    await redis.set('n', (await read()) + 1)
+    await redis.del('lock')
+  },
+  async 'locks with a token'() {
+    const token = randomUUID()
+    while (!(await redis.set('lock', token, 'PX', 500, 'NX'))) await new Promise((resolve) => setTimeout(resolve, 200))
+    if (!(await redis.eval(guarded("redis.call('set', 'n', ARGV[2]) redis.call('del', 'lock')"), 0, token, (await read()) + 1))) throw new Error('lost')
+  },
+}
+export const increment = async () => void (await increments[process.env.HOW]())`
+
+function describeService(server: string, how: string): ClusterProgramOptions {
+  const entry = createProject({ 'service.mjs': service })('service.mjs')
+  return {
+    programs: { service: { entry, count: 2, env: { HOW: how } }, db: { server } },
+    calls: { increment: { nodes: 'service', run: (node) => node.increment() }, read: { nodes: 'service', run: (node) => node.read() } },
+    linearizable: counter,
+    timeMs: hourMs,
+    quiet: true,
+  }
+}
+
+it('shows a script by its name, and matches neither its loading, its absence nor the commands of MULTI', () => {
+  const source = '--[[\n  Take a job.\n]]\nreturn  1'
+  const digest = (text: string): string => createHash('sha1').update(text).digest('hex')
+  const call = ['evalsha', digest(source), '1', 'jobs', 'a b']
+  const requests = [
+    ['hello', '3', 'auth', 'me', 'secret'],
+    call,
+    ['script', 'load', source],
+    call,
+    ['multi'],
+    ['incr', 'n'],
+    call,
+    ['exec'],
+  ]
+  const split = new RedisRequestSplitter(new Map()).split(Buffer.concat(requests.map((words) => encodeValue(words))))
+  const [shown, code] = ['EVAL "Take a job." jobs "a b"', '--[[ Take a job. ]] return 1']
+  expect(split.map((request) => request.describe())).toEqual([
+    undefined,
+    expect.objectContaining({ isUnknown: true }),
+    undefined,
+    { shown, code },
+    ...Array(3),
+    { shown: `MULTI; INCR n; ${shown}; EXEC`, code: `MULTI; INCR n; ${code}; EXEC` },
+  ])
+})
+
+for (const product of Object.keys(redisProducts))
+  describeServer(product, (locate) => {
+    it('ends times to live in virtual time, also those that scripts have set or keys have inherited', async () => {
+      const seen = await runWithClient({ server: locate(0) }, async (redis, { sleep }) => {
+        await redis.multi().set('a', 1, 'EX', 3600).setex('b', 7200, 1).setex('kept', 1, 1).persist('kept').rename('b', 'c').exec()
+        await redis.eval("redis.call('sadd', 'd', 1) redis.call('pexpireat', 'd', redis.call('time')[1] * 1000 + ARGV[1])", 0, hourMs)
+        await redis.restore('e', hourMs, await redis.dumpBuffer('a'))
+        const seen = []
+        for (const ms of [hourMs - 5000, 10_000, hourMs])
+          seen.push(await sleep(ms).then(() => Promise.all([redis.keys('*'), redis.ttl('c')])))
+        return [...seen, Math.abs((await redis.time())[0] * 1000 - Date.now()) < 1100]
+      })
+      expect(seen).toEqual([[['a', 'c', 'd', 'e', 'kept'], 3605], [['c', 'kept'], 3595], [['kept'], -2], true])
+    })
+
+    if (product === 'Valkey')
+      it('ends the fields of a hash in virtual time', async () => {
+        const seen = await runWithClient({ server: locate(0) }, async (redis, { sleep }) => {
+          await redis.call('hsetex', 'h', 'ex', 100, 'fields', 2, 'a', 1, 'b', 2)
+          await redis.eval("redis.call('hexpire', 'h', 200, 'fields', 1, 'b')", 0)
+          await sleep(150_000)
+          return [
+            await redis.hkeys('h'),
+            await redis.call('httl', 'h', 'fields', 1, 'b'),
+            await sleep(51_000).then(() => redis.exists('h')),
+          ]
+        })
+        expect(seen).toEqual([['b'], [50], 0])
+      })
+
+    it('announces an expired key at its deadline, and aborts the transaction that watches it', async () => {
+      const seen = await runWithClient({ server: locate(3) }, async (redis) => {
+        const listener = redis.duplicate()
+        await listener.subscribe('__keyevent@0__:expired')
+        await redis.set('a', 1, 'PX', hourMs)
+        await redis.watch('a')
+        const start = Date.now()
+        return [await once(listener, 'message'), Math.round((Date.now() - start) / 1000), await redis.multi().incr('n').exec()]
+      })
+      expect(seen).toEqual([['__keyevent@0__:expired', 'a'], 3600, null])
+    })
+
+    it('times out a blocked command, and measures the IDs and idle times of a stream, in virtual time', async () => {
+      const seen = await runWithClient({ server: locate(0) }, async (redis) => {
+        await redis.xgroup('CREATE', 's', 'g', '$', 'MKSTREAM')
+        const id = await redis.xadd('s', '*', 'f', 'v')
+        await redis.xreadgroup('GROUP', 'g', 'ann', 'STREAMS', 's', '>')
+        const claim = async (): Promise<number> => (await redis.xautoclaim('s', 'g', 'bob', hourMs, 0))[1].length
+        const seen = [Math.round((Number.parseInt(id, 10) - epochMs) / 1000), await claim(), await redis.blpop('l', 3601)]
+        const idle = [(await redis.xpending('s', 'g', '-', '+', 1))[0][2], (await redis.xinfo('CONSUMERS', 's', 'g'))[0][5]]
+        return [...seen, ...idle.map((ms) => Math.round(ms / 1000)), await claim(), await redis.xclaim('s', 'g', 'ann', 1000, id)]
+      })
+      expect(seen).toEqual([0, 0, null, 3601, 3601, 1, []])
+    })
+
+    it('keeps data, deadlines and functions in a crash, and loses connections and scripts', async () => {
+      const crash = {
+        kind: 'crash',
+        node: 1,
+        atMs: 1000,
+        durationMs: 500,
+        effects: 0,
+        lagMs: 0,
+        links: 'all',
+        offset: 0,
+        direction: 'both',
+        rate: 1,
+        amountMs: 0,
+      } as const
+      const body = async ({ Redis: Client, sleep }: Untyped): Promise<unknown[]> => {
+        const redis = new Client('redis://db').on('error', () => {})
+        const digest = await redis.script('LOAD', 'return 1')
+        await redis.function('LOAD', "#!lua name=lib\nredis.register_function('f', function() return redis.call('ttl', 'a') end)")
+        await redis.set('a', 1, 'EX', 100)
+        await Promise.all([new Promise((resolve) => redis.once('close', resolve)), sleep(10_000)])
+        return [await redis.fcall('f', 0), await redis.evalsha(digest, 0).catch(String)]
+      }
+      expect(await runOnNode({ server: locate(0) }, body, [crash])).toEqual([90, expect.stringContaining('NOSCRIPT')])
+    })
+
+    const draw = async (redis: Untyped): Promise<unknown[]> => {
+      const names = Array.from({ length: 600 }, (_, i) => `m${i}`)
+      const pairs = names.flatMap((name, i) => [name, i])
+      await redis.multi().sadd('s', names).hset('h', pairs).mset(pairs).zadd('z', pairs.toReversed()).exec()
+      const commands =
+        'spop s 3,srandmember s -3,randomkey,hrandfield h 3,zrandmember z,keys *,scan 0,smembers s,sunion s,hgetall h,hvals h,hscan h 0,zscan z 0,sscan s 0'
+      const replies = commands.split(',').map((command) => redis.call(...command.split(' ')))
+      const script = "redis.setresp(3) return {math.random(1e6), redis.call('spop', 's'), redis.call('hgetall', 'h')}"
+      return Promise.all([...replies, redis.eval(script, 0), redis.eval(script, 0)])
+    }
+
+    it('gives the same random replies on another server', async () => {
+      const replies = (await runWithClient({ server: locate(0) }, draw)) as unknown[][]
+      expect(await runWithClient({ server: 'redis' }, draw).then((other) => other.slice(0, -2))).toEqual(replies.slice(0, -2))
+      expect(await runWithClient({ server: locate(1) }, draw)).toEqual(replies)
+      expect(replies.at(-1)?.[0]).not.toBe(replies.at(-2)?.[0])
+    })
+
+    it('begins every run with the data and the deadlines of prepare, and shows properties the result of observe', async () => {
+      let prepared = 0
+      const prepare = async (url: string): Promise<void> => {
+        prepared++
+        const redis = new Redis(url)
+        await redis.multi().set('lease', 1, 'PX', 5000).set('n', 10).exec()
+        await redis.quit()
+      }
+      const states: string[] = []
+      const db = { server: locate(0), prepare, observe: async (redis: Untyped) => `${await redis.keys('*')} ${await redis.get('n')}` }
+      const entry = createProject({
+        'app.mjs': "import { Redis } from 'ioredis'\nsetTimeout(() => new Redis('redis://db').incr('n'), 9000)\nsetTimeout(() => {}, 7000)",
+      })('app.mjs')
+      const record = ({ db: [node] }: Untyped): boolean => node === undefined || states.at(-1) === node.state || states.push(node.state) > 0
+      await checkCluster({
+        programs: { app: { entry }, db },
+        calls: { idle: () => {} },
+        always: { record },
+        faults: [],
+        durationMs: 10_000,
+        runs: 2,
+        quiet: true,
+      })
+      expect(states.slice(0, 6)).toEqual(['lease,n 10', 'n 10', 'n 11', 'lease,n 10', 'n 10', 'n 11'])
+      expect(prepared).toBe(1)
+    })
+
+    it('confines the nodes to their database and their channels, and leaves it empty', async () => {
+      const [neighbour, listener] = [connect(locate(5)), connect(locate(5))]
+      const heard: string[] = []
+      await neighbour.set('mine', 1)
+      await listener.on('message', (_, message) => heard.push(message)).subscribe('news')
+      const digest = await neighbour.script('LOAD', 'return 5')
+      const seen = await runWithClient({ server: locate(4) }, async (redis) => {
+        await redis.select(5)
+        const seen = [await redis.get('mine'), await redis.publish('news', 'node'), await redis.keys('*'), await redis.randomkey()]
+        await redis.pipeline().flushall().script('FLUSH').function('FLUSH').eval("_G.redis.call('FLUSHALL')", 0).set('left', 1).exec()
+        return [...seen, await redis.dbsize()]
+      })
+      expect(seen).toEqual([null, 0, [], null, 1])
+      await neighbour.publish('news', 'last')
+      await expect.poll(() => heard).toEqual(['last'])
+      expect([await neighbour.getdel('mine'), await neighbour.evalsha(digest as string, 0), await connect(locate(4)).dbsize()]).toEqual([
+        '1',
+        5,
+        0,
+      ])
+    })
+
+    it.each([
+      ...['swapdb 0 1', 'move a 1', 'shutdown nosave', 'monitor', 'wait 1 0'].map((line) => [line, line.replace(/ .*/, '').toUpperCase()]),
+      ['copy a b db 1', 'COPY with DB'],
+      ['config set maxmemory 1', 'CONFIG SET maxmemory'],
+      ['client kill type normal', 'CLIENT KILL'],
+      ['object idletime a', 'OBJECT IDLETIME'],
+      ["eval redis.pcall('select',1) 0", 'SELECT'],
+      ["eval pcall(redis.call,'swapdb',0,1) 0", 'SWAPDB'],
+      ['subscribe __keyevent@0__:set', 'a subscription to __keyevent@0__:set'],
+      ['get a; select 1; get a', 'commands to the databases 0 and 1'],
+    ])('refuses %s by name', async (text, name) => {
+      const check = runWithClient({ server: locate(0) }, (redis) =>
+        Promise.all(text.split('; ').map((line) => redis.call(...line.split(' ')))),
+      )
+      await expect(check).rejects.toMatchObject({
+        name: 'UserError',
+        message: expect.stringContaining(`a node sent ${name}, which cannot`),
+      })
+      expect(await connect(locate(0)).dbsize()).toBe(0)
+    })
+
+    it.each<[string, ClusterProgram, string]>([
+      ['a prepare that throws', { prepare: () => Promise.reject(new Error('no schema')) }, 'db.prepare: no schema'],
+      ['an observe that writes', { observe: (redis) => redis.incr('n').catch(() => 0) }, 'db.observe sent INCR; it may only read keys'],
+      ['an observe that fails', { observe: (redis) => redis.llen() }, 'db.observe: ERR wrong number'],
+    ])('reports %s', async (_, db, message) => {
+      await expect(runOnNode({ server: locate(0), ...db }, async () => {})).rejects.toThrow(message)
+      expect(await connect(locate(0)).dbsize()).toBe(0)
+    })
+
+    it('refuses a database that has keys, and keeps them', async () => {
+      const redis = connect(locate(6))
+      await redis.set('mine', 1)
+      await expect(runOnNode({ server: locate(6) }, async () => {})).rejects.toThrow('the database has keys')
+      expect(await redis.keys('*')).toEqual(['mine'])
+    })
+
+    it('reports a wrong password without showing it', async () => {
+      const message = await runOnNode({ server: locate(0).replace('//', '//me:hunter2@') }, async () => {}).catch(String)
+      expect(message).toContain('rejected the connection')
+      expect(message).not.toContain('hunter2')
+    })
+
+    if (product !== 'Redis') return
+
+    it.each(['SIGKILL', 'SIGINT'] as const)('keeps a second check out of a database, which is empty after %s', async (signal) => {
+      const locateFile = createProject({
+        'app.mjs': "import { Redis } from 'ioredis'\nnew Redis('redis://db').on('error', () => {}).set('a', 1).catch(() => {})",
+        'check.mjs': `import { checkCluster } from '${new URL('../../api/cluster.ts', import.meta.url)}'
+          let runs = 0
+          const beforeRun = () => ++runs > 1 && new Promise(() => console.log(setInterval(() => {}, 1000) && 'waiting'))
+          await checkCluster({ programs: { app: { entry: './app.mjs' }, db: { server: process.argv[2] } }, always: { holds: () => true }, beforeRun, quiet: true })`,
+      })
+      const child = spawn(process.execPath, ['--import', 'tsx', 'check.mjs', locate(7)], {
+        cwd: locateFile('.'),
+        stdio: ['ignore', 'pipe', 'inherit'],
+      })
+      onTestFinished(() => void child.kill('SIGKILL'))
+      await once(child.stdout, 'data')
+      await expect(runOnNode({ server: locate(7) }, async () => {})).rejects.toThrow('another check is using the database')
+      const redis = connect(locate(7))
+      expect(await redis.dbsize()).toBeGreaterThan(0)
+      child.kill(signal)
+      await expect.poll(() => redis.dbsize(), { timeout: 120_000 }).toBe(0)
+    })
+
+    it.each([
+      ['reads and writes', 'INCR'],
+      ['locks', 'locks with a token'],
+    ])('finds the lost update of a service that %s, repeats it on another server, and passes the one with %s', async (bug, fix) => {
+      const error = await checkCluster({ ...describeService(locate(0), bug), runs: 2000 }).catch((thrown) => thrown)
+      expect(error.message).toMatch(/linearizable.*SET n/s)
+      expect(await connect(locate(0)).dbsize()).toBe(0)
+      const replayed = await checkCluster({ ...describeService('redis', bug), replay: error.replay }).catch((thrown) => thrown)
+      expect(replayed).toMatchObject({ runs: 1, message: error.message })
+      expect(await checkCluster({ ...describeService(locate(0), fix), runs: 100 })).toMatchObject({ warnings: [], untested: [] })
+    })
+  })
