@@ -33,6 +33,8 @@ const conversations = {
   blocking: `blpop l 0.01; blmove l m left left 0.01; blpop l -1; 3> & blpop k l 0; 2> & brpop l 0; 2> & get x; rpush l a b c; lrange l 0 -1
     2> & blpop q 0; 3> & brpoplpush p q 0; eval "return redis.call('lpush', 'p', 'v')" 0; 2> & bzpopmin z 0; set z 1; del z; multi; zadd z 2 b; zadd z 1.5 a; exec
     2> & blmpop 0 1 n left count 2; rename l n; bzmpop 0 1 z min; xadd s 1-1 f v; 2> & xread block 0 streams s t $ $; xadd t 5-1 f v; xread block 10 streams s $`,
+  consumers: `xgroup create s g $ mkstream; 3> & xreadgroup group g a block 0 streams s >; 2> & xreadgroup group g b count 1 block 0 streams s >
+    xtrim s maxlen 5; xadd s 1-1 f v; xadd s 2-1 f v; xpending s g`,
   streams: `xgroup create s g $ mkstream; xreadgroup group g a streams s >; 2> & xreadgroup group g a block 0 streams s >; xadd s 1-1 f v; xadd s 2-1 f v; xadd s 3-1 f v; xadd s 4-1 f v
     xreadgroup group g b count 5 streams s >; xpending s g; xpending s g idle 100000 - + 10; xclaim s g c 100000 1-1; xclaim s g c 0 1-1 idle 200000; xclaim s g d 100000 1-1 2-1 justid
     xdel s 2-1; xreadgroup group g b streams s 0; xautoclaim s g e 100000 0; xautoclaim s g e 0 0 count 2; xautoclaim s g e 0 4-1 justid; xautoclaim s none e 0 0; xack s g 1-1; xpending s g

@@ -4,6 +4,7 @@
 const aggregates: Readonly<Record<string, number>> = { '*': 1, '~': 1, '>': 1, '%': 2 }
 /** The type bytes of the RESP values whose content is preceded by its length, such as bulk strings. */
 const blobs = '$=!'
+const lineFeed = 10
 
 /** The encoding of each decoded object, which keeps the distinctions that its value lacks, as between a map and an array. */
 const encodings = new WeakMap<object, Buffer>()
@@ -29,15 +30,28 @@ export function decodeMessage(bytes: Buffer): unknown {
   let at = 0
   const decode = (): unknown => {
     const start = at
-    const { type, number, data, elementCount, end } = readHeader(bytes, at) as Header
+    const { type, number, from, elementCount, end } = readHeader(bytes, at) as Header
     at = end
     if (type === '_' || (number === -1 && '$*'.includes(type))) return null
     if (type === ':' && Number.isSafeInteger(number)) return number
+    const data = bytes.subarray(from, end - 2)
     const value = type in aggregates ? Array.from({ length: elementCount }, decode) : '-!'.includes(type) ? new Error(String(data)) : data
     encodings.set(value, bytes.subarray(start, at))
     return value
   }
   return decode()
+}
+
+/** Returns the words of a whole request, with one character per byte. */
+export function decodeWords(bytes: Buffer): string[] {
+  let { elementCount, end } = readHeader(bytes, 0) as Header
+  const words: string[] = []
+  for (; elementCount > 0; elementCount--) {
+    const word = readHeader(bytes, end) as Header
+    words.push(bytes.toString('latin1', word.from, word.end - 2))
+    end = word.end
+  }
+  return words
 }
 
 export function encodeRequest(name: string, args: readonly (string | Buffer)[]): Buffer {
@@ -90,20 +104,21 @@ interface Header {
   readonly type: string
   /** The first line as a number, if it is one. */
   readonly number: number
-  /** The content of a blob, or else the first line. */
-  readonly data: Buffer
+  /** The offset of a blob's content, or else of the first line's. */
+  readonly from: number
   readonly elementCount: number
-  /** The offset after `data` and its line end, which may lie beyond the bytes. */
+  /** The offset after that content and its line end, which may lie beyond the bytes. */
   readonly end: number
 }
 
 /** Reads a value up to its elements. Returns `undefined` if its first line is incomplete. */
 function readHeader(bytes: Buffer, at: number): Header | undefined {
-  const lineEnd = bytes.indexOf('\r\n', at)
+  // No first line contains a line feed, and a search for one byte is much faster.
+  const lineEnd = bytes.indexOf(lineFeed, at) - 1
   if (lineEnd < 0) return undefined
   const type = String.fromCharCode(bytes[at] as number)
   const number = Number(bytes.toString('latin1', at + 1, lineEnd))
   const [from, to] = blobs.includes(type) && number >= 0 ? [lineEnd + 2, lineEnd + 2 + number] : [at + 1, lineEnd]
   const elementCount = number > 0 ? number * (aggregates[type] ?? 0) : 0
-  return { type, number, data: bytes.subarray(from, to), elementCount, end: to + 2 }
+  return { type, number, from, elementCount, end: to + 2 }
 }

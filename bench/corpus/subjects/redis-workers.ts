@@ -9,14 +9,15 @@ export const redisWorkers: readonly ReplicaSubject[] = [
   {
     name: 'groupmq: scripts are not loaded again after Redis restarts',
     package: 'groupmq',
+    isSlow: true,
     property: 'acceptsJobs',
     symptom: /NOSCRIPT/,
-    create(isFixed): ClusterProgramOptions<'producer' | 'redis'> {
+    create(isFixed): ClusterProgramOptions {
       const { entry, env } = locateProgram('groupmq', false, 'producer')
       return {
         programs: { producer: { entry, env: { ...env, RELOADS_SCRIPTS: isFixed } }, redis: { server: 'redis' } },
         calls: { add: (producer, data) => producer.add(data) },
-        eventually: { acceptsJobs: ({ producer }) => producer[0].add(0).then(() => true) },
+        eventually: { acceptsJobs: ({ producer }) => producer?.[0].add(0).then(() => true) },
       }
     },
   },

@@ -36,6 +36,8 @@ interface Waiter {
   readonly request: RedisRelayRequest
   /** A command that has the same effect, but does not block. */
   readonly attempt: RedisRelayRequest
+  /** The keys whose change may let it proceed. */
+  readonly keys: readonly string[]
   readonly cancelTimer: (() => void) | undefined
 }
 
@@ -121,6 +123,7 @@ class RedisRelay implements Relay {
     this.#clock = { dateMs: preparedAtMs, startTimer }
     if (prepare !== undefined)
       await this.#runUserCode('prepare', streams, () => streams.listenDuring((own) => runPrepare(() => prepare(own))))
+    this.#expiryTimer?.cancel()
     await this.#database.save()
     this.#prepared = { functions: this.#functions, deadlines: this.#deadlines, events: this.#server.events }
     if (observe === undefined) return
@@ -223,7 +226,7 @@ class RedisRelay implements Relay {
       while (this.#mayWake) {
         this.#mayWake = false
         for (const [session, { attempt }] of this.#waiters) {
-          const reply = await this.#attempt(session, attempt)
+          const reply = await this.#poll(session, attempt)
           // A key of another type wakes only the readers of a group.
           const isOtherType = isError(reply) && reply.includes('WRONGTYPE') && attempt.name !== 'xreadgroup'
           if (!isNull(reply) && !isOtherType) this.#unblock(session, reply)
@@ -298,6 +301,7 @@ class RedisRelay implements Relay {
   /** Returns the error with which the server would reject a command without executing or queueing it. */
   #findRejection(session: RedisSession, { name, args }: RedisRelayRequest): string | undefined {
     if (name === '') throw this.#refuse(session, 'bytes that are not a RESP array', 'connect to redis://, without TLS')
+    if (name === 'sentinel') throw this.#refuse(session, 'SENTINEL', 'connect to the database by its name')
     const arity = this.#database.commands.get(name)?.arity
     if (arity === undefined)
       return `unknown command '${name}', with args beginning with: ${args.map((arg) => `'${arg.slice(0, 128)}' `).join('')}`
@@ -310,6 +314,14 @@ class RedisRelay implements Relay {
   async #attempt(session: RedisSession, request: RedisRelayRequest): Promise<Buffer> {
     if (/^b[lrz]/.test(request.name)) return splitElements(await this.#transact(session, [request]))[0] as Buffer
     return this.#run(await this.#plan(session, request), session.version)
+  }
+
+  /** Attempts a blocking command. One that finds nothing has changed nothing. */
+  async #poll(session: RedisSession, request: RedisRelayRequest): Promise<Buffer> {
+    const [mayWake, isStale] = [this.#mayWake, this.#isStale]
+    const reply = await this.#attempt(session, request)
+    if (isNull(reply)) [this.#mayWake, this.#isStale] = [mayWake, isStale]
+    return reply
   }
 
   async #run({ request, finish }: Plan, version: number): Promise<Buffer> {
@@ -331,11 +343,12 @@ class RedisRelay implements Relay {
   /** Executes a command that may block, and returns its reply unless it does. */
   async #block(session: RedisSession, request: RedisRelayRequest, timeoutMs: number): Promise<Buffer | undefined> {
     if (session.owner === 'observe') throw this.#refuse(session, request.name.toUpperCase())
-    const reply = await this.#attempt(session, request)
+    const reply = await this.#poll(session, request)
     if (!isNull(reply)) return reply
+    const keys = listAwaitedKeys(request)
     const args = [...request.args]
     // XREAD waits for the entries after those that exist now.
-    const count = request.name === 'xread' ? (args.length - 1 - args.findIndex((arg) => /^streams$/i.test(arg))) / 2 : 0
+    const count = request.name === 'xread' ? keys.length : 0
     for (let i = args.length - count; i < args.length; i++) {
       if (args[i] !== '$' && args[i] !== '+') continue
       const info = decodeMessage(await this.#database.link.send([encodeValue(['xinfo', 'stream', args[i - count] as string])]))
@@ -346,7 +359,7 @@ class RedisRelay implements Relay {
       return this.#nowMs > this.#dueMs ? this.#expire() : this.#settle()
     }
     const cancelTimer = timeoutMs > 0 ? this.#clock.startTimer(timeoutMs, `of ${request.name.toUpperCase()}`, expire) : undefined
-    this.#waiters.set(session, { request, attempt: { ...request, args }, cancelTimer })
+    this.#waiters.set(session, { request, attempt: { ...request, args }, keys, cancelTimer })
     return undefined
   }
 
@@ -383,9 +396,9 @@ class RedisRelay implements Relay {
     if (access === 'none' && !/^(xinfo|command)$/.test(name)) return { finish: () => this.#answerLocally(session, request) }
     if (access === 'write' && session.owner === 'observe') throw this.#refuse(session, name.toUpperCase())
     const finish = (reply: Buffer): Buffer => {
-      if (access !== 'write' || (isNull(reply) && /pop|move/.test(name)) || isError(reply)) return reply
+      if (access !== 'write' || (isNull(reply) && name.includes('pop')) || isError(reply)) return reply
       this.#isStale = true
-      for (const { attempt } of this.#waiters.values()) this.#mayWake ||= attempt.args.some((arg) => args.includes(arg))
+      for (const { keys } of this.#waiters.values()) this.#mayWake ||= keys.some((key) => args.includes(key))
       return reply
     }
     return { request: name === 'xread' ? encodeValue([name, ...args]) : request.bytes, finish }
@@ -443,7 +456,7 @@ class RedisRelay implements Relay {
       now: this.#nowMs,
       // How often keys are swept or observed does not change the random numbers of a run.
       seed: session === undefined || isObserver ? 1 : 1 + Math.floor(this.#random.next() * (2 ** 31 - 2)),
-      awaited: Object.fromEntries([...this.#waiters.values()].flatMap(({ attempt }) => attempt.args.map((arg) => [arg, true]))),
+      awaited: Object.fromEntries([...this.#waiters.values()].flatMap(({ keys }) => keys.map((key) => [key, true]))),
       subscriptions: subscriptions.map(([kind, name]) => [kind, name]),
       isReadOnly: isObserver,
     }
@@ -545,6 +558,13 @@ class RedisRelay implements Relay {
     const sender = session?.owner === 'prepare' ? '.prepare' : ': a node'
     return badOption(redact(`${context}${sender} sent ${what}, which cannot be simulated in one Redis database; ${remedy}`))
   }
+}
+
+function listAwaitedKeys({ name, args }: RedisRelayRequest): readonly string[] {
+  if (name.endsWith('mpop')) return args.slice(2, 2 + Number(args[1]))
+  if (!name.startsWith('xread')) return args.slice(0, name === 'blmove' || name === 'brpoplpush' ? 1 : -1)
+  const start = 1 + args.findIndex((arg, i) => /^streams$/i.test(arg) && (name === 'xread' || i > 2))
+  return args.slice(start, (start + args.length) / 2)
 }
 
 function encodeNullArray({ version }: RedisSession): Buffer {

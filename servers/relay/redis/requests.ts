@@ -1,6 +1,8 @@
 /** Splits the bytes of a client into requests, and describes requests and replies. */
+import { getOrMake } from '../../../core/get-or-make.ts'
+import { clip } from '../../../core/text/characters.ts'
 import { decodeReply, formatArgument, formatRequest } from '../../redis/redis-commands.ts'
-import { decodeMessage, isRequest, measureMessage } from '../../wire/resp.ts'
+import { decodeMessage, decodeWords, isRequest, measureMessage } from '../../wire/resp.ts'
 import { WireBuffer } from '../../wire/wire-buffer.ts'
 import type { RelayRequest, ReplyText, RequestText } from '../relay.ts'
 import { digestScript } from './claimed-database.ts'
@@ -23,6 +25,8 @@ export interface RedisRelayRequest extends RelayRequest {
 /** Matches the commands that only set up, check or end a connection, or that load code. */
 const handshake = /^(hello|auth|client|select|info|ping|quit|reset|command|readonly|readwrite|script|function|)$/
 const maxShownLength = 300
+/** The texts of scripts by their sources. Libraries send the same long ones in every run. */
+const scriptTexts = new Map<string, RequestText>()
 
 export class RedisRequestSplitter {
   readonly #unread: WireBuffer = new WireBuffer()
@@ -49,7 +53,7 @@ export class RedisRequestSplitter {
   }
 
   #parse(bytes: Buffer): RedisRelayRequest {
-    const [word = '', ...args] = isRequest(bytes) ? (decodeMessage(bytes) as Buffer[]).map((one) => one.toString('latin1')) : []
+    const [word = '', ...args] = isRequest(bytes) ? decodeWords(bytes) : []
     const name = word.toLowerCase()
     const first = args[0] ?? ''
     const isEval = name === 'eval' || name === 'eval_ro'
@@ -73,21 +77,25 @@ export class RedisRequestSplitter {
 function describeTransaction(requests: readonly RedisRelayRequest[]): RequestText {
   const texts = requests.filter(({ name }) => !handshake.test(name)).map(describeCommand)
   const join = (part: keyof RequestText): string => ['MULTI', ...texts.map((text) => text[part]), 'EXEC'].join('; ')
-  return { shown: shorten(join('shown'), maxShownLength), code: join('code') }
+  return { shown: clip(join('shown'), maxShownLength), code: join('code') }
 }
 
 function describeCommand({ name, args, source }: RedisRelayRequest): RequestText {
   if (name.startsWith('evalsha') && source === undefined) return { shown: 'EVALSHA of an unknown script', code: '', isUnknown: true }
-  const words = args.map((arg) => Buffer.from(arg, 'latin1'))
+  const decode = (words: readonly string[]): Buffer[] => words.map((word) => Buffer.from(word, 'latin1'))
   if (source === undefined) {
-    const code = formatRequest({ name, args: words })
-    return { shown: shorten(code, maxShownLength), code }
+    const code = formatRequest({ name, args: decode(args) })
+    return { shown: clip(code, maxShownLength), code }
   }
-  const text = Buffer.from(source, 'latin1').toString()
-  // The name is the first line of the opening comment, or else the beginning of the code.
-  const title = /^(?:#!.*)?\s*--[-[=\s]*(.*)/.exec(text)?.[1] ?? text
-  const shown = ['EVAL', formatArgument(shorten(title.replace(/\s+/g, ' ').trim(), 50)), ...words.slice(2).map(formatArgument)].join(' ')
-  return { shown: shorten(shown, maxShownLength), code: text.replace(/\s+/g, ' ').trim() }
+  const { shown, code } = getOrMake(scriptTexts, source, () => describeScript(Buffer.from(source, 'latin1').toString()))
+  return { shown: clip([shown, ...decode(args.slice(2)).map(formatArgument)].join(' '), maxShownLength), code }
+}
+
+/** A script's name is the first line of its opening comment, or else the beginning of its code. */
+function describeScript(source: string): RequestText {
+  const flatten = (text: string): string => text.replace(/\s+/g, ' ').trim()
+  const title = /^(?:#!.*)?\s*--[-[=\s]*(.*)/.exec(source)?.[1] ?? source
+  return { shown: `EVAL ${formatArgument(clip(flatten(title), 50))}`, code: flatten(source) }
 }
 
 /** Describes a reply or a published message. */
@@ -96,9 +104,5 @@ export function describeRedisReply(bytes: Buffer): ReplyText {
   const isEmpty = (one: unknown): boolean => (Array.isArray(one) ? one.every(isEmpty) : one === null || one === 0)
   const format = (one: unknown): string =>
     Array.isArray(one) ? `[${one.map(format).join(', ')}]` : one === null ? 'nil' : formatArgument(String(one))
-  return { shown: shorten(format(value), maxShownLength), isEmpty: isEmpty(value) }
-}
-
-function shorten(text: string, length: number): string {
-  return text.length > length ? `${text.slice(0, length)}…` : text
+  return { shown: clip(format(value), maxShownLength), isEmpty: isEmpty(value) }
 }

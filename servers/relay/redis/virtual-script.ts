@@ -14,7 +14,7 @@ export interface ScriptInput {
   readonly now: number
   /** From 1 to 2^31 - 2. */
   readonly seed: number
-  /** The words of the blocked commands, among which are their keys. */
+  /** The keys for which blocked commands wait. */
   readonly awaited: Readonly<Record<string, true>>
   /** The command that has made each subscription, and its channel or pattern. */
   readonly subscriptions: readonly (readonly [kind: string, name: string])[]
@@ -317,13 +317,18 @@ local function stampEntries(key, group, consumer, entries, at)
   for _, entry in ipairs(entries) do stamp(key, group, type(entry) == 'table' and entry[1] or entry, at) end
 end
 local function isDeleted(key, id) return #call('xrange', key, id, id) == 0 end
+-- Lua compares strings by the server's locale.
+local function precedes(a, b)
+  for i = 1, math.min(#a, #b) do if a:byte(i) ~= b:byte(i) then return a:byte(i) < b:byte(i) end end
+  return #a < #b
+end
 -- Sorts single items or pairs, and drops repetitions and the claim.
 local function sort(items, step)
   local names, values, sorted = {}, {[claim] = true}, {}
   for i = 1, #items, step do
     if not values[items[i]] then values[items[i]], names[#names + 1] = items[i + step - 1], items[i] end
   end
-  table.sort(names)
+  table.sort(names, 'a' < 'B' and precedes or nil)
   for i, name in ipairs(names) do sorted[step * i], sorted[step * (i - 1) + 1] = values[name], name end
   return sorted
 end
@@ -377,11 +382,11 @@ local api = setmetatable({
   call = function(...) return perform(call, ...) end,
   pcall = function(...) return perform(redis.pcall, ...) end,
   setresp = function(number) redis.setresp(number) version = tonumber(number) end,
-}, {__index = redis})
+}, {__index = redis, __metatable = false})
 local seeded = setmetatable({random = random, randomseed = function(number) seed = math.floor(number) % 2147483646 + 1 end}, {__index = math})
 local function refuseLoad() refuse('loadstring') end
 local ok, reply = pcall(main, api, api, seeded, {clock = function() refuse('os.clock') end}, refuseLoad, refuseLoad,
-  setmetatable({redis = api, server = api, math = seeded}, {__index = _G}))
+  setmetatable({redis = api, server = api, math = seeded}, {__index = _G, __metatable = false}))
 if not ok then reply = toError(reply) end
 -- A nil would end the array, and false is null only in RESP 2.
 if reply == nil then redis.setresp(2) reply = false end
