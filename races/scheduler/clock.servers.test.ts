@@ -73,7 +73,8 @@ describe.skipIf(postgresSkipNote !== '')(`the clock beside that of PostgreSQL${p
     it('starts the clock of statements at that date, in setup too', async () => {
       freeze()
       const result = await checkRaces({
-        setup: () => pool.query("drop table if exists tokens; create table tokens (until timestamptz); insert into tokens values (now() + '1 hour')"),
+        setup: () =>
+          pool.query("drop table if exists tokens; create table tokens (until timestamptz); insert into tokens values (now() + '1 hour')"),
         calls: { read: async () => (await pool.query('select until from tokens where until > now()')).rows[0]?.until.toISOString() },
         check: (_, { read }) => expect(read).toMatch(/^2024-03-01T13:00:0/),
       })
@@ -83,7 +84,9 @@ describe.skipIf(postgresSkipNote !== '')(`the clock beside that of PostgreSQL${p
     it('has a gap if a statement compares with a default, which setup may have filled', async () => {
       freeze()
       const query = () => pool.query('select * from notices where created_at > now()')
-      await expect(checkRaces({ setup: () => {}, calls: { query }, check: () => true })).rejects.toThrow(/real-clock.*column created_at.*Restore Date/s)
+      await expect(checkRaces({ setup: () => {}, calls: { query }, check: () => true })).rejects.toThrow(
+        /real-clock.*column created_at.*Restore Date/s,
+      )
     })
   })
 

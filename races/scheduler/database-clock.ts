@@ -66,4 +66,3 @@ export class DatabaseClock implements DatabaseClockMode {
     return this.gap === undefined ? [] : [describeGap(this.gap)]
   }
 }
-

@@ -3,7 +3,10 @@ import { ClockAnalysis } from './clock-uses.ts'
 
 const functions: Record<string, string> = { wall: 'select pg_catalog.now()', again: 'select again()' }
 const inspect = (code: string) =>
-  new ClockAnalysis('postgres', { findTables: () => [], listFunctionSources: (name) => (name in functions ? [functions[name] as string] : []) }).inspect(code, 'it')
+  new ClockAnalysis('postgres', {
+    findTables: () => [],
+    listFunctionSources: (name) => (name in functions ? [functions[name] as string] : []),
+  }).inspect(code, 'it')
 
 it.each([
   'update jobs set owner = 1 where until < now()',

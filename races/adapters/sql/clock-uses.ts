@@ -1,15 +1,9 @@
 /** Determines what a statement does with the clock, by itself and through the functions, views, triggers and defaults that it uses. */
-import { type ClockDialect, SqlText } from './sql-text.ts'
+
 import { getOrMake } from '../../../core/get-or-make.ts'
-import {
-  type ClockColumn,
-  type ClockRead,
-  classifyRead,
-  listClockReads,
-  listNames,
-  readTarget
-} from './clock-reads.ts'
+import { type ClockColumn, type ClockRead, classifyRead, listClockReads, listNames, readTarget } from './clock-reads.ts'
 import type { ColumnDefaults } from './clock-shift.ts'
+import { type ClockDialect, SqlText } from './sql-text.ts'
 
 /** The parts of a table or view that can read the clock. */
 export interface ClockTable {

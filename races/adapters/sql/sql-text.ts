@@ -72,4 +72,3 @@ export class SqlText {
     return this.tokens.lastIndexOf(';', i) + 1
   }
 }
-

@@ -1,5 +1,5 @@
 /** Decides with which lead each SQL statement reads the clock, and notices when a statement cannot get one; see database-clock.ts. */
-import { type ClockDialect, SqlText } from './sql-text.ts'
+
 import { rawContext } from '../../scheduler/context.ts'
 import type { DatabaseClock } from '../../scheduler/database-clock.ts'
 import { noteRealComparison, noteRealReading } from '../../scheduler/real-clock.ts'
@@ -7,6 +7,7 @@ import type { Run } from '../../scheduler/run.ts'
 import { type ClockColumn, listNames, mayReadClock } from './clock-reads.ts'
 import { type ColumnDefaults, type ShiftedSql, shiftSql } from './clock-shift.ts'
 import { type ClockSchema, type ClockUses, findClockAnalysis } from './clock-uses.ts'
+import { type ClockDialect, SqlText } from './sql-text.ts'
 
 /** The lead of one request. MySQL's adapters set it on the session, and the others rewrite each text. */
 export interface ClockShift {

@@ -171,7 +171,13 @@ class MysqlConnection extends WireSqlConnection<MysqlChannel> {
       // No query of ours fits between `LOAD DATA LOCAL` and its file.
       const shift = /^\s*load\b/i.test(sql ?? '') ? undefined : lead
       if (shift !== undefined) await shiftSessionClock(this, shift)
-      const reply = await channel.request((measure) => request.forward(measure)).finally(() => shift && resetSessionClock(this))
+      const reply = await channel
+        .request((measure) => request.forward(measure))
+        .catch(async (error: unknown) => {
+          if (shift !== undefined) await resetSessionClock(this)
+          throw error
+        })
+      if (shift !== undefined) await resetSessionClock(this)
       const { end, columns = [] } = reply.results.at(-1) as MysqlResult
       if (statement !== undefined && columns.length > 0) statement.columns = columns
       this.#isSendingFile = channel.isMidExchange = end[0] === headers.localFile
