@@ -14,6 +14,7 @@ export const taskGroups: Readonly<Record<string, TaskGroup>> = {
     tasks: {
       campaign: 'npm run build:package && tsx bench/campaign.ts',
       cluster: 'npm run build:package && tsx --expose-gc bench/cluster.ts',
+      'cluster-servers': 'npm run build:package && tsx bench/cluster-servers.ts',
       corpus: 'npm run build:package && tsx bench/corpus/main.ts',
       database: 'npm run build:package && tsx bench/database.ts',
       deep: 'npm run build:package && tsx bench/deep-bugs.ts',

@@ -46,7 +46,7 @@ export interface NodeHost {
   /** Whether starts that are not exact reuse evaluated packages. */
   readonly sharesPackages?: boolean
   /**
-   * Stops sharing one package after another, and returns the one with which a run stops differing from its exact execution, if any.
+   * Finds a shared package whose state makes a run differ from its exact execution, if there is one, and stops sharing it.
    * @param differs executes that run again, or returns `undefined` to give up
    */
   findStatefulPackage?(differs: () => Promise<boolean | undefined>): Promise<string | undefined>

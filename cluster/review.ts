@@ -79,6 +79,12 @@ export class SampleReview {
     return this.#coverage.sample.runs
   }
 
+  /** Whether the check is inconclusive for its few runs. */
+  get hasTooFewRuns(): boolean {
+    const { gaps } = acceptGaps({ gaps: this.#gaps }, this.#test.options.accept, false)
+    return gaps.some(({ name, isAccepted }) => name === 'too-few-runs' && !isAccepted)
+  }
+
   addRun({ simulator, history, monitor, hasStoredData, shutdownListeners }: UserWorkload): void {
     const unstopped = shutdownListeners
       .filter(({ spared }) => spared.includes('stop') || !this.#faults.includes('stop'))
@@ -103,9 +109,14 @@ export class SampleReview {
   /** Records that a time limit has ended the sample. */
   addTimeLimit(): void {
     const runs = plural(this.runs, 'run')
-    const { notes } = this.#coverage
+    const { notes, sample } = this.#coverage
+    const messages = plural(Math.round(sample.messages / this.runs), 'message')
+    const load = this.#test.host.roles?.some(({ isServer }) => isServer)
+      ? `, of ${messages} each; longer intervals between polls make them faster`
+      : ''
     if (this.#test.options.timeMs !== undefined) notes.push(`The time limit ended the check after ${runs}.`)
-    else if (this.runs < minRuns) this.#gaps.push(createGap('too-few-runs', { cause: `The default time limit allowed only ${runs}.` }))
+    else if (this.runs < minRuns)
+      this.#gaps.push(createGap('too-few-runs', { cause: `The default time limit allowed only ${runs}${load}.` }))
     else notes.push('The search stopped at its default time limit. Give runs for a sample that is the same on every machine.')
   }
 

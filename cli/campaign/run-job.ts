@@ -81,7 +81,11 @@ async function runJob(test: ClusterTest, job: CampaignJob, heartbeat: Heartbeat)
   let attempts = 0
   const onRun = (index: number): void =>
     heartbeat.begin(describeRun({ seed, runs: index + 1 }) + (failingPlan === undefined ? '' : `, shrinking attempt ${++attempts}`))
-  const search = new ClusterSearch({ ...test, options: { ...test.options, seed, accept }, onEvent: heartbeat.beat }, { ...job, onRun })
+  const statefulPackages = job.statefulPackage === undefined ? [] : [job.statefulPackage]
+  const search = new ClusterSearch(
+    { ...test, options: { ...test.options, seed, accept }, onEvent: heartbeat.beat },
+    { ...job, statefulPackages, onRun },
+  )
   if (total !== undefined) return { pass: warnOfUnusedEntries(await search.concludeCampaign(total, end), accept) }
   if (failingPlan !== undefined) return { ending: { violation: await describeViolation(await search.shrinkRun(first, failingPlan), job) } }
   const startedMs = clock.wall()

@@ -14,7 +14,8 @@ export function superviseSteps(adapter: Adapter, signal: AbortSignal, io: Io): A
   const step: Adapter['step'] = (next) => {
     const label = `step ${++count}${next.kind === 'operation' ? ` (${visible(next.operation)})` : ''}`
     const notice = `${label} has not returned after ${slowStepMs / 1000} s; ${advice}\n`
-    const timers = [setTimeout(() => io.stderr.write(notice), slowStepMs)]
+    // A step of a cluster cannot wait for a later one. It is only slow.
+    const timers = 'excuseDifference' in adapter ? [] : [setTimeout(() => io.stderr.write(notice), slowStepMs)]
     return new Promise((resolve, reject) => {
       const abandon = (): void => {
         reject(new Error(`the run was interrupted in ${label}, which had not returned`))

@@ -1,5 +1,6 @@
 /** The record of a run, from which reports are drawn. Only the runs that are reported or audited have one. */
 
+import { stripVTControlCharacters } from 'node:util'
 import { match } from 'ts-pattern'
 import type { Json } from '../../core/json.ts'
 import { formatCount } from '../../core/text/quantities.ts'
@@ -152,7 +153,8 @@ export class RunLog {
   }
 
   addOutput(kind: LoggedStep['outputs'][number][0], value: unknown): void {
-    this.currentStep?.outputs.push([kind, snapshotValue(value)])
+    const isText = kind === 'console' && typeof value === 'string'
+    this.currentStep?.outputs.push([kind, isText ? snapshotValue(stripVTControlCharacters(value)) : snapshotValue(value)])
     if (kind === 'result') this.markStep('isLandmark')
   }
 

@@ -9,6 +9,8 @@ export const calibration = { runs: 30, firstMs: 500, maxMs: 5000 } as const
 /** Ordinary plans last up to `timers` times the longest timer, and `events` events. A few are long, for deadlines that are not timers. */
 const ordinary = { timers: 40, events: 4000 } as const
 const long = { share: 0.03, maxMs: 120_000, events: 20_000 } as const
+/** The share of those events that a plan gets with a database. Most are idle polls, each of which takes a real request. */
+const shareWithServers = 0.4
 const maxLatencyMs = 10
 
 /** The totals of the runs that have been learned from, as JSON data. */
@@ -41,7 +43,7 @@ export class TimeScales {
     for (const [magnitude, ms] of timersMs.entries()) if (ms > (measured.timersMs[magnitude] ?? 0)) measured.timersMs[magnitude] = ms
   }
 
-  draw(random: RandomStream): PlanTiming {
+  draw(random: RandomStream, hasServers = false): PlanTiming {
     const { measured } = this
     if (measured.runs === 0) return { durationMs: calibration.firstMs, quietMs: calibration.firstMs, latencyMs: 1, timersMs: [] }
     const timersMs = Object.values(measured.timersMs)
@@ -49,7 +51,9 @@ export class TimeScales {
     // A healthy network must be much faster than the protocol's timeouts.
     const latencyMs = Math.min(maxLatencyMs, Math.ceil(longestMs / 10))
     const minMs = 10 * latencyMs
-    const limit = (ms: number, events: number): number => Math.max(minMs, Math.min(ms, (events * measured.elapsedMs) / measured.events))
+    const share = hasServers ? shareWithServers : 1
+    const limit = (ms: number, events: number): number =>
+      Math.max(minMs, Math.min(ms, (share * events * measured.elapsedMs) / measured.events))
     const isCalibrating = measured.runs < calibration.runs
     const maxMs = limit(isCalibrating ? calibration.maxMs : ordinary.timers * longestMs, ordinary.events)
     const isLong = !isCalibrating && random.chance(long.share)

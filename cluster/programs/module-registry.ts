@@ -50,6 +50,8 @@ const signalExit = 'signal-exit'
 export class ModuleRegistry {
   /** The global variables that the modules have assigned. Each is discarded with the module that assigned it last. */
   readonly globals: Record<PropertyKey, unknown> = {}
+  /** Further packages that each start evaluates again, while one with state is being sought. */
+  suspects: readonly string[] = []
   /** The package that assigned each global variable, or `undefined` for the project. */
   readonly #globalOwners: Map<PropertyKey, string | undefined> = new Map()
   /** Each package's stand-in for `globalThis`. */
@@ -86,23 +88,26 @@ export class ModuleRegistry {
     return [...this.#dependents.keys()].flatMap(visit)
   }
 
-  /** Makes every later start evaluate a package again. */
-  discardPackage(name: string): void {
-    this.#discarded.add(name)
+  /** Clears the suspects, and makes every later start evaluate a package again, if one is given. */
+  discardPackage(name: string | undefined): void {
+    this.suspects = []
+    if (name !== undefined) this.#discarded.add(name)
   }
 
   /** Evaluates the entry as the current node, and returns its exports or a promise of them. */
   start(): unknown {
     const { compiler, entry } = this.#settings
     // Iterating a set also visits the elements that are added meanwhile.
-    for (const name of this.#discarded) for (const dependent of this.#dependents.get(name) ?? []) this.#discarded.add(dependent)
+    const discarded = new Set([...this.#discarded, ...this.suspects])
+    for (const names of [this.#discarded, discarded])
+      for (const name of names) for (const dependent of this.#dependents.get(name) ?? []) names.add(dependent)
     for (const [file, { loaded }] of Object.entries(this.#instances)) {
       const { packageName } = compiler.compile(file)
-      if (!loaded || packageName === undefined || this.#discarded.has(packageName)) delete this.#instances[file]
+      if (!loaded || packageName === undefined || discarded.has(packageName)) delete this.#instances[file]
     }
     for (const name of Reflect.ownKeys(this.globals)) {
       const owner = this.#globalOwners.get(name)
-      if (owner === undefined || this.#discarded.has(owner)) delete this.globals[name]
+      if (owner === undefined || discarded.has(owner)) delete this.globals[name]
     }
     this.#awaited.clear()
     this.#globalObjects.set(signalExit, { process })

@@ -122,8 +122,9 @@ function findServerProblem(program: ClusterProgram): string | undefined {
 export function listRoles(programs: ClusterPrograms, listedFaults: readonly ClusterFaultKind[] = []): NodeRole[] {
   return Object.entries(programs).flatMap(([program, { entry, server, count = 1, spare = [], graceMs }]) => {
     const spared = [...spare]
+    // Few clients of a database enable keep-alive probes, and the hang that follows would hide every other bug.
+    if (server !== undefined) spared.push('stop', ...(listedFaults.includes('halfOpen') ? [] : (['halfOpen'] as const)))
     // A node without code has no state to lose, and a program that cannot survive a crash rarely survives any other restart.
-    if (server !== undefined) spared.push('stop')
     else if (entry === undefined) spared.push('crash', 'stop')
     else if (spare.includes('crash') && !listedFaults.includes('stop')) spared.push('stop')
     const role = { program, isClient: (entry ?? server) === undefined, isServer: server !== undefined, spared, graceMs }

@@ -4,7 +4,7 @@ import { realpathSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { badOption } from '../../core/errors.ts'
-import type { Gap } from '../../core/gaps.ts'
+import { createGap, type Gap } from '../../core/gaps.ts'
 import { suggest } from '../../core/names.ts'
 import { createHostRefusal, probeHost } from '../../runtime/host.ts'
 import type { Patches } from '../../runtime/patches.ts'
@@ -86,13 +86,20 @@ export class ProgramHost implements NodeHost {
   async findStatefulPackage(differs: () => Promise<boolean | undefined>): Promise<string | undefined> {
     if (!(await differs())) return undefined
     const registries = this.#nodes.flatMap(({ registry }) => registry ?? [])
-    for (const name of new Set(registries.flatMap((registry) => registry.listSharedPackages()))) {
-      for (const registry of registries) registry.discardPackage(name)
+    const names = [...new Set(registries.flatMap((registry) => registry.listSharedPackages()))]
+    // A run differs if the first `low` packages are discarded, and is not known to differ with the first `high`.
+    let [low, high] = [0, names.length + 1]
+    while (high - low > 1) {
+      const middle = (low + high) >> 1
+      for (const registry of registries) registry.suspects = names.slice(0, middle)
       // The state changes with each execution, so a single match may be a coincidence.
       const stillDiffers = (await differs()) || (await differs())
-      if (!stillDiffers) return stillDiffers === false ? name : undefined
+      if (stillDiffers === undefined) [low, high] = [names.length, names.length + 1]
+      else if (stillDiffers) low = middle
+      else high = middle
     }
-    return undefined
+    for (const registry of registries) registry.discardPackage(names[low])
+    return names[low]
   }
 
   install(patches: Patches): void {
@@ -143,7 +150,13 @@ export class ProgramHost implements NodeHost {
   async endRun(): Promise<void> {
     this.#processes.endRun()
     this.files.throwIfRefused()
-    if (this.#simulator?.recovery.isComplete && !this.#simulator.isOver) for (const { relay } of this.#servers.values()) relay.reviewRun?.()
+    const { recovery, isOver } = this.#simulator ?? {}
+    if (!recovery?.isComplete || isOver) return
+    for (const { relay } of this.#servers.values()) relay.reviewRun?.()
+    const subject = recovery.doubtfulProperty
+    if (subject === undefined || [...this.#gaps].some((gap) => gap.name === `slow-recovery:${subject}`)) return
+    const cause = `In some runs, ${subject} held only after all clocks had jumped ahead by 20 minutes or more. That ends a long lease, but also one that a hung worker would renew for ever.`
+    this.#gaps.add(createGap('slow-recovery', { subject, cause }))
   }
 
   listUnusedOptions(): string[] {

@@ -7,13 +7,15 @@ import { type DivertedMethods, divertMethods, type Patches } from '../../runtime
 import type { Incarnation } from '../engine/simulator.ts'
 
 let current: Incarnation | undefined
+/** Whether the simulator itself is calling, so that no node's code is on the stack. */
+let isOwnCall = false
 /** For the observer of a run, a function that returns the ID of the node whose code is on the stack. */
 const callerFinders = new WeakMap<Incarnation, () => number | undefined>()
 
 /** Returns the node whose code is running. In a property, this may inspect the stack, which takes some microseconds. */
 export function currentNode(): Incarnation | undefined {
   if (current === undefined || current !== current.simulator.observer) return current
-  const findCaller = callerFinders.get(current)
+  const findCaller = isOwnCall ? undefined : callerFinders.get(current)
   // The search may itself use something that depends on the current node.
   const id = findCaller && runAsNode(undefined, findCaller)
   return id === undefined ? current : current.simulator.incarnationOf(id)
@@ -32,6 +34,13 @@ export function findCurrentClock(): Incarnation | undefined {
 /** Makes a nested method that a property calls, such as `node.store.load()`, run as the node that `findCaller` identifies. */
 export function attributeNestedCalls(observer: Incarnation, findCaller: () => number | undefined): void {
   callerFinders.set(observer, findCaller)
+}
+
+/** Calls a function that runs none of the user's code, and spares `currentNode` the inspection of the stack meanwhile. */
+export function runOwnCode<T>(body: (argument: T) => void, argument: T): void {
+  isOwnCall = true
+  body(argument)
+  isOwnCall = false
 }
 
 export function setCurrentNode(node: Incarnation | undefined): void {

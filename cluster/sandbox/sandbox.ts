@@ -14,7 +14,7 @@ import { interceptUncaught } from '../../runtime/uncaught.ts'
 import type { ClusterSimulator, Incarnation } from '../engine/simulator.ts'
 import { guardRealDatabases } from '../sqlite/real-databases.ts'
 import { simulateChannels } from './channels.ts'
-import { currentNode, findCurrentClock, getEnteredNode, runAsNode, setCurrentNode, simulateMethods } from './context.ts'
+import { currentNode, findCurrentClock, getEnteredNode, runAsNode, runOwnCode, setCurrentNode, simulateMethods } from './context.ts'
 import { findCreator, followCallbacks, isStrayCallback, isUnguardedCallback, runAsCreator, suspendUntilCallback } from './continuations.ts'
 import { simulateFetch } from './fetch.ts'
 import { simulateIdleProcess } from './idle-process.ts'
@@ -156,7 +156,7 @@ export class Sandbox {
       this.#selectDispatcher(node)
       setCurrentNode(node)
       runAsCreator(node, () => runGuarded(node, event))
-      nextTick(poll)
+      runOwnCode(nextTick, poll)
       suspendUntilCallback()
     })
   }

@@ -81,7 +81,9 @@ export class ServerNode {
           socket.end()
           continue
         }
-        const text = node.simulator.log === null ? undefined : reply.describe()
+        const { log, recovery } = node.simulator
+        const text = log === null && !recovery.isStalled ? undefined : reply.describe()
+        if (recovery.isStalled && text?.isEmpty === false) recovery.noteActivity()
         const exchange = reply.request && exchanges.get(reply.request)
         if (exchange !== undefined) exchange.reply = text ?? exchange.reply ?? { shown: '', isEmpty: true }
         send({ text: text?.shown, exchange, receive: (peer) => peer.push(reply.bytes) })

@@ -41,7 +41,8 @@ export function listMessageSteps(log: readonly LoggedStep[], endsInViolation: bo
           atMs: step.atMs,
           node: null,
           text: '',
-          isLandmark: false,
+          // A client may wait for ever for a request or reply that was lost.
+          isLandmark: (received ?? lost)?.segment?.exchange !== undefined,
           outputs: [],
           sent: [],
           taken: [message],
@@ -119,7 +120,7 @@ function findEffectiveSteps(log: readonly LoggedStep[], endsInViolation: boolean
 function describeHandshake({ received }: LoggedStep): string | undefined {
   const { control, isWhole, messages } = received?.segment ?? {}
   // The login to a database is left out, as is the preparation of a statement.
-  if (isWhole && messages?.length === 0) return 'finds its connection ready'
+  if (isWhole && messages?.length === 0) return 'continues after a handshake'
   return control === 'SYN' ? 'accepts a connection' : control === 'SYN-ACK' ? 'is connected' : undefined
 }
 

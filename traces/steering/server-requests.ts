@@ -19,6 +19,10 @@ import type { ExecutedRequest } from '../document/recorded-run.ts'
 /** The length to which reports cut a request or a reply. */
 const maxShownLength = 240
 const maxTimersBetweenPolls = 10
+/** Matches a date of the first year of a run, or of the day before it, as text or in seconds or milliseconds. */
+const datePattern = /\b(202[34]-\d\d-\d\d|1[67]\d{8}(\d{3})?\b)/
+/** The time after which the date in a waiting request counts as old. */
+const maxRequestAgeMs = 1000
 const maxListed = { requests: 12, length: 100 } as const
 
 interface HeldRequest {
@@ -32,6 +36,8 @@ interface HeldRequest {
 export interface RequestStep {
   readonly node: number
   readonly action: string
+  /** Whether the model predicts a change of the observed state. */
+  readonly isChanged: boolean
   /** Delivers the messages that the model leaves out. */
   flush(): Promise<void>
   /** Returns whether the state is still that before the step, although the model predicts a change. */
@@ -75,16 +81,20 @@ export class ServerRequests {
   async execute(step: RequestStep): Promise<ExecutedRequest | string> {
     const first = await this.#awaitRequest(step)
     if (typeof first === 'string') return first
-    const isStale = (this.#classify(first) as HeldRequest).sentMs < this.#steering.simulator.nowMs
+    const ageMs = this.#steering.simulator.nowMs - (this.#classify(first) as HeldRequest).sentMs
     const others = this.#listHeld(step).filter((held) => findExchange(held)?.request.code !== findExchange(first)?.request.code)
     let executed = await this.#deliver(first, step)
     const rest = { ...step, pause: undefined }
     // A pattern may also match background work, whose lack of effect must not pass for a fix.
     for (const other of others) if (step.lacksEffect() && this.#findFirst(other) === other) executed = await this.#deliver(other, rest)
     // A poll that has waited since an earlier step may carry the time at which it was sent. If it finds nothing, the next one counts.
-    if (!isStale || findExchange(first)?.reply?.isEmpty !== true || !step.lacksEffect()) return executed
+    const { request, reply } = findExchange(first) as LoggedExchange
+    const lackedEffect = step.lacksEffect()
+    const isStale = lackedEffect ? ageMs > 0 : ageMs > maxRequestAgeMs && !step.isChanged && datePattern.test(request.shown)
+    if (!isStale || reply?.isEmpty !== true) return executed
     const next = await this.#awaitRequest(step, maxTimersBetweenPolls)
-    if (!step.lacksEffect()) return 'the state has changed through a request that no action names; give that request an action'
+    if (lackedEffect && !step.lacksEffect())
+      return 'the state has changed through a request that no action names; give that request an action'
     return typeof next === 'string' ? executed : this.#deliver(next, rest)
   }
 
@@ -144,7 +154,12 @@ export class ServerRequests {
     const listed = [...new Set(codes)].slice(0, maxListed.requests).reverse()
     const others = codes.length > listed.length ? `, after ${plural(codes.length - listed.length, 'other')}` : ''
     const waits = awaited.size === 0 ? '' : `; it waits for the step ${[...awaited].join(' or ')}`
-    return redact(`${problem}${waits}; it has sent ${listed.map((code) => `"${code}"`).join(', ') || 'no request at all'}${others}`)
+    const outputs = simulator.log?.steps.flatMap((step) => (step.node === node ? step.outputs : [])) ?? []
+    const [, printed] = outputs.findLast(([kind]) => kind === 'console') ?? []
+    const lastWords = printed === undefined ? '' : `; its last output was ${clip(JSON.stringify(printed), maxShownLength)}`
+    return redact(
+      `${problem}${waits}; it has sent ${listed.map((code) => `"${code}"`).join(', ') || 'no request at all'}${others}${lastWords}`,
+    )
   }
 
   #classify(message: HeldMessage): HeldRequest | undefined {

@@ -69,6 +69,8 @@ export class PostgresSession {
   readonly #timeouts: SessionTimeouts = new SessionTimeouts()
   /** The functions that cancel the running timeouts. */
   readonly #timers: Map<TimeoutName, () => void> = new Map()
+  /** The exchanges that precede the next batch. */
+  readonly #prelude: Exchange[] = []
   #attempt: Attempt | undefined
   /** The state between two Syncs: `open` after a Flush, `failed` while the server skips messages, and `copying` while it awaits data. */
   #phase: 'ready' | 'open' | 'failed' | 'copying' = 'ready'
@@ -125,7 +127,12 @@ export class PostgresSession {
       this.#timeouts.setInitial(name, value) ? [] : `set_config(${quoteLiteral(name)}, ${quoteLiteral(value)}, false)`,
     )
     const query = createQuery(`select ${[`setseed(${seed})`, ...calls]}`)
-    link.send([query])
+    // A login that cannot fail saves its round trip.
+    const isPlain = [...settings].every(
+      ([name, value]) => name === 'application_name' || (name === 'client_encoding' && /utf-?8/i.test(value)),
+    )
+    if (isPlain) this.#prelude.push(query)
+    else link.send([query])
     return (parameters) => {
       const error = query.reply.find(({ type }) => type === 'E')
       if (error !== undefined) return this.end(error)
@@ -155,7 +162,7 @@ export class PostgresSession {
     const isUndoable = hasSavepoint || (isWhole && status === 'I' && !batch.mentions(({ commitsEarly }) => commitsEarly))
     const isWatched = watchesCommits && isWhole && status === 'I' && !batch.mentions(({ mayOpen }) => mayOpen)
     const watch = isWatched ? createQuery('select txid_snapshot_xmax(txid_current_snapshot())') : undefined
-    const exchanges: Exchange[] = []
+    const exchanges = this.#prelude
     if (runsStatement) {
       const nowUs = this.#host.readTime()
       if (status === 'I') this.#transactionUs = nowUs
@@ -166,7 +173,7 @@ export class PostgresSession {
     const exchange = hasOwnSync ? createExchange(...messages, syncMessage) : this.#createExchange(messages)
     // A Flush gets no reply if it has nothing to flush, and a failed batch skips everything but a Sync.
     const isSilent = isFlushed && !hasOwnSync && (this.#phase === 'failed' || messages.length === 1)
-    if (!isSilent) link.send([...exchanges, exchange, ...(watch ? [watch] : [])])
+    if (!isSilent) link.send([...exchanges.splice(0), exchange, ...(watch ? [watch] : [])])
     this.#attempt = { batch, exchange, hasSavepoint, isUndoable, hasOwnSync, watch }
     this.endedSleeps = 0
     this.isListening ||= batch.mentions(({ mentionsListen }) => mentionsListen)
@@ -251,6 +258,7 @@ export class PostgresSession {
 
   /** Rolls back what is open and releases all locks, as a disconnection does. The link can then serve another session. */
   cleanLink(): void {
+    if (this.#prelude.length > 0) return
     const endings = { ready: [], open: [], failed: [createExchange(syncMessage)], copying: [createExchange(encodeMessage('f', '\0'))] }
     this.link?.send([...endings[this.#phase], ...(this.isIdle ? [] : [createQuery('rollback')]), createQuery('discard all')])
   }

@@ -1,0 +1,21 @@
+/** A counter in one row, which each increment locks. */
+import pg from 'pg'
+
+const pool = new pg.Pool({ connectionString: 'postgres://app@db/app' })
+pool.on('error', () => {}).on('connect', (client) => client.on('error', () => {}))
+
+export const read = async () => (await pool.query('select n from counter')).rows[0].n
+
+export async function increment() {
+  const client = await pool.connect()
+  try {
+    await client.query('begin')
+    const { rows } = await client.query('select n from counter for update')
+    await client.query('update counter set n = $1', [rows[0].n + 1])
+    await client.query('commit')
+    client.release()
+  } catch (error) {
+    client.release(error)
+    throw error
+  }
+}
