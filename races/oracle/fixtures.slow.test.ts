@@ -112,3 +112,17 @@ it('tells apart the IDs that setup keeps only in variables', async () => {
   expect((await raceOf(check(true))).message).toContain("observed.userId holds setup's ID bob instead of setup's ID ann.")
   expect(await check(false)).toMatchObject({ exhausted: true, warnings: [] })
 })
+
+it('accepts calls that take their IDs from a counter in a variable, in any order', async () => {
+  let nextId = 1
+  let orders: object[] = []
+  const order = (name: string) => async () => {
+    const id = nextId++
+    await pause()
+    orders.push({ id, name, place: orders.length })
+  }
+  const setup = () => {
+    orders = []
+  }
+  expect(await checkRaces({ setup, calls: { a: order('a'), b: order('b') }, observe: () => orders })).toMatchObject({ exhausted: true })
+})

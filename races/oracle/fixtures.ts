@@ -3,7 +3,7 @@
  * such as their IDs. Only their names then show that a schedule has changed the wrong one, or stored a reference to it.
  */
 
-import { types } from 'node:util'
+import { isDeepStrictEqual, types } from 'node:util'
 import { type Closure, readVariables } from '../../core/closures.ts'
 import type { Run } from '../scheduler/run.ts'
 import { readInitialData } from './initial-data.ts'
@@ -59,27 +59,40 @@ function* listMembers(value: object): Generator<readonly [name: unknown, member:
 /** The variables around `setup` that hold other values in each run, as `ann` does after `ann = randomUUID()`. */
 export class SetupVariables {
   readonly #setup: Closure
-  /** The fixtures of each variable after the first `setup`, as JSON. */
-  #first: ReadonlyMap<string, string> | undefined
+  /** The fixtures of each variable after the first `setup`. */
+  #first: ReadonlyMap<string, Fixtures> | undefined
   /** The variables that differ between the first two runs. Reading is slow, so the others are not read again. */
   #changing: readonly string[] | undefined
+  /** The paths of the integers that the calls change. Such a counter may hold the next ID, which any call can get. */
+  readonly #counters: Set<string> = new Set()
 
   constructor(setup: Closure) {
     this.#setup = setup
   }
 
+  /** Call it before each `setup`. */
+  findCounters(): void {
+    if (this.#first === undefined || this.#changing !== undefined) return
+    for (const [name, fixtures] of this.#read())
+      for (const [path, text] of fixtures) if (/^\d+$/.test(text) && this.#first.get(name)?.get(path) !== text) this.#counters.add(path)
+  }
+
   /** Adds the fixtures in these variables to those that `setup` has just returned. */
   addFixtures(returned: Fixtures): Fixtures {
     if (this.#changing?.length === 0) return returned
-    const variables = readVariables(this.#setup)
-    const found = (this.#changing ?? Object.keys(variables)).map((name) => [name, [...listFixtures({ [name]: variables[name] })]] as const)
+    const found = this.#read()
     if (this.#first === undefined) {
-      this.#first = new Map(found.map(([name, fixtures]) => [name, JSON.stringify(fixtures)]))
+      this.#first = found
       return returned
     }
-    this.#changing ??= found.flatMap(([name, fixtures]) => (this.#first?.get(name) === JSON.stringify(fixtures) ? [] : name))
-    const kept = found.flatMap(([name, fixtures]) => (this.#changing?.includes(name) ? fixtures : []))
+    this.#changing ??= [...found.keys()].filter((name) => !isDeepStrictEqual(found.get(name), this.#first?.get(name)))
+    const kept = this.#changing.flatMap((name) => [...(found.get(name) ?? [])]).filter(([path]) => !this.#counters.has(path))
     return new Map([...returned, ...kept.map(([path, text]) => [storedPrefix + path, text] as const)])
+  }
+
+  #read(): Map<string, Fixtures> {
+    const variables = readVariables(this.#setup)
+    return new Map((this.#changing ?? Object.keys(variables)).map((name) => [name, listFixtures({ [name]: variables[name] })]))
   }
 }
 
