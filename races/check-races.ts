@@ -48,12 +48,9 @@ export async function searchForRaces(
   if (rawContext()?.call.run.phase === 'running' || rawContext()?.call.run.phase === 'setup')
     throw badOption('checkRaces cannot run inside another search')
   if ('clock' in setTimeout) throw createFakeTimersError()
-  const databaseClock = new DatabaseClock()
-  const found = await databaseClock.repeatIfMixed<RaceSearchResult | RaceFailure>(() =>
-    Object(given).operations === undefined
-      ? searchCalls(given as GivenRaceOptions, callerFiles, databaseClock)
-      : searchOperations(given as GivenOperationsOptions, callerFiles, databaseClock),
-  )
+  const found = await (Object(given).operations === undefined
+    ? searchCalls(given as GivenRaceOptions, callerFiles)
+    : searchOperations(given as GivenOperationsOptions, callerFiles))
   if (!('timelines' in found)) return found
   if (given.html === undefined) throw new RaceError(found)
   // A file that cannot be written must not hide the race.
@@ -64,26 +61,26 @@ export async function searchForRaces(
   throw new RaceError({ ...found, message: `${found.message}\nnote: ${note}` })
 }
 
-async function searchCalls(
-  given: GivenRaceOptions,
-  callerFiles: readonly string[],
-  databaseClock: DatabaseClock,
-): Promise<RaceSearchResult | RaceFailure> {
+async function searchCalls(given: GivenRaceOptions, callerFiles: readonly string[]): Promise<RaceSearchResult | RaceFailure> {
   const options = withPrintedProgress('checkRaces', resolveRaceOptions(given))
   const guard = new RequestGuard(options.accept)
   const coverage = new SearchCoverage(options, guard)
   const watched = { ...options, calls: coverage.watchCalls() }
   return withExecutor(watched, callerFiles, guard, async (executor) => {
+    const databaseClock = new DatabaseClock()
     executor.databaseClock = databaseClock
-    const first = await runTogether(executor, options)
-    const found = await new RaceSearch(options, executor, coverage).run(first).catch((error: unknown) => {
-      if (error instanceof SerialFailure) error.message = [error.message, ...databaseClock.listNotes()].join('\nnote: ')
+    let first = await runTogether(executor, options)
+    if (databaseClock.hasMisled(first.run)) first = { ...first, checkFailure: null, stuck: [] }
+    const search = (): Promise<RaceSearchResult | RaceReport> =>
+      databaseClock.repeatIfMixed(() => new RaceSearch(options, executor, coverage).run(first))
+    const found = await search().catch((error: unknown) => {
+      if (error instanceof SerialFailure && databaseClock.note !== undefined) error.message += `\nnote: ${databaseClock.note}`
       if (!(error instanceof ElapsedTimeError)) throw error
       executor.clock.isMoving = executor.clock.hasMoved = false
       coverage.assumptions.add(
         'Time stood still between steps, because the serial outcomes differ if it moves; give check or observe to let it move.',
       )
-      return new RaceSearch(options, executor, coverage).run(first)
+      return search()
     })
     return 'problem' in found ? describeRace(found) : found
   })
@@ -416,7 +413,7 @@ class RaceSearch {
         ? ['A key expires early here, as it does if a call pauses or the key is old. Set maxPause: 0 to rule that out.']
         : []),
       ...(outcome.clock.mayShareDates ? ['The calls start together here, and may read the same time from the clock.'] : []),
-      ...(this.#executor.databaseClock?.listNotes() ?? []),
+      ...[this.#executor.databaseClock?.note ?? []].flat(),
       ...this.#oracle.review.listNotes(true),
     ]
     const reversed = (problem.kind === 'outcome' && problem.reversed) || []

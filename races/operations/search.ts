@@ -15,7 +15,6 @@ import { describeRefusedResult, LastingRefusalError } from '../oracle/lasting-re
 import { isMarkedConflict } from '../oracle/refusal.ts'
 import type { RaceFailure } from '../report.ts'
 import { runOutside } from '../scheduler/context.ts'
-import type { DatabaseClock } from '../scheduler/database-clock.ts'
 import type { SchedulingStrategy } from '../scheduler/types.ts'
 import { type FailureSearch, findFailure } from '../search/find-failure.ts'
 import { ReplayStrategy } from '../search/replay-string.ts'
@@ -76,21 +75,22 @@ const maxTriggers = 6
 const maxFailuresPerScenario = 12
 
 /** @param origins the files from which the project's packages are resolved */
-export function searchOperations(
-  given: GivenOperationsOptions,
-  origins: readonly string[],
-  databaseClock: DatabaseClock,
-): Promise<RaceOperationsResult | RaceFailure> {
+export function searchOperations(given: GivenOperationsOptions, origins: readonly string[]): Promise<RaceOperationsResult | RaceFailure> {
   const plan = withPrintedProgress('checkRaces', resolveOperationsOptions(given, origins))
   const replay = plan.replay === undefined ? undefined : decodeReplay(plan.replay, plan.operations)
   return runExclusively(async () => {
     plan.signal?.throwIfAborted()
     const executor = new ScenarioExecutor(plan, origins)
-    executor.databaseClock = databaseClock
     const guard = new RequestGuard(plan.accept)
     try {
       executor.open(guard)
-      const search = runOutside(() => new OperationsSearch(plan, executor, guard).run(replay))
+      const search = runOutside(async () => {
+        executor.watchdog.describe(['Two clients were each calling every operation.'])
+        // The first runs open connections, load modules, and show which I/O the object has.
+        let first = await runTogether(executor)
+        if (executor.databaseClock.hasMisled(first.steps.run)) first = { ...first, checkFailure: undefined }
+        return executor.databaseClock.repeatIfMixed(() => new OperationsSearch(plan, executor, guard).run(first, replay))
+      })
       return await executor.testTransaction.annotate(search, plan.signal)
     } finally {
       await executor.close()
@@ -131,10 +131,7 @@ class OperationsSearch {
   }
 
   /** @param replay the decoded option `replay`, if it is given and has only operations and values of this test */
-  async run(replay: ScenarioReplay | undefined): Promise<RaceOperationsResult | RaceFailure> {
-    this.#executor.watchdog.describe(['Two clients were each calling every operation.'])
-    // The first runs open connections, load modules, and show which I/O the object has.
-    const first = await runTogether(this.#executor)
+  async run(first: ScenarioExecution, replay: ScenarioReplay | undefined): Promise<RaceOperationsResult | RaceFailure> {
     let early = first
     let isReplayed = false
     try {

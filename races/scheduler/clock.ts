@@ -182,7 +182,7 @@ export class RaceClock implements VirtualClock {
   /** Waits until a database would read a later time than the application has, unless its clock is real and far from the date. */
   async awaitDatabase(): Promise<void> {
     this.hasDatabase = true
-    const isInReach = this.mockOffsetMs === undefined ? this.#database?.isMovable || this.isNearRealTime : this.hasMovedDatabase
+    const isInReach = this.isNearRealTime || (this.#database?.isMovable && (this.mockOffsetMs === undefined || this.hasMovedDatabase))
     if (this.ticks > 0 && isInReach) await waitUntilDate(this.#latestMs + 1 - this.databaseLeadMs)
   }
 

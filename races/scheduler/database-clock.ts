@@ -5,7 +5,6 @@
  * Some readings are out of an adapter's reach, such as those of a stored function. Comparing them with moved ones would invent failures.
  * The first such comparison therefore ends all moving, and the search starts again if its earlier runs had a lead.
  */
-import { describeGap, type Gap } from '../../core/gaps.ts'
 import type { DatabaseClockMode, RaceClock } from './clock.ts'
 
 interface ClockedRun {
@@ -18,26 +17,26 @@ export class DatabaseClock implements DatabaseClockMode {
   hasRealServer = false
   /** What has ended the moving, as a noun phrase. */
   obstacle: string | undefined
-  /** The first gap of any run that is due to the real clock. It may also explain a failure. */
-  gap: Gap | undefined
+  /** The first caveat about the real clock, for the report of a failure that it may have caused. */
+  note: string | undefined
+  /** Whether the search has runs both with and without a lead, and so must start again. */
+  isMixed = false
   /** The run that has begun last. */
   #run: ClockedRun | undefined
   #hasHadLead = false
-  /** Whether the search has runs both with and without a lead. */
-  #isMixed = false
 
   /** Calls `search`, and calls it again if the clock has stopped moving midway. */
   async repeatIfMixed<T>(search: () => Promise<T>): Promise<T> {
     const result = search()
     await result.catch(() => {})
-    if (!this.#isMixed) return result
-    this.#isMixed = false
+    if (!this.isMixed) return result
+    this.isMixed = false
     return search()
   }
 
   /** @throws Error if the search must start again; see `repeatIfMixed` */
   beginRun(run: ClockedRun): void {
-    if (this.#isMixed) throw new Error("checkRaces: the database's clock has stopped following virtual time")
+    if (this.isMixed) throw new Error("checkRaces: the database's clock has stopped following virtual time")
     this.#run = run
   }
 
@@ -55,14 +54,14 @@ export class DatabaseClock implements DatabaseClockMode {
 
   /** Leaves every database with its real clock from now on. */
   stop(obstacle: string): void {
-    this.#isMixed ||= this.isMovable && this.#hasHadLead
+    this.isMixed ||= this.isMovable && (this.#hasHadLead || this.takeLead() !== 0)
     this.obstacle ??= obstacle
     this.isMovable = false
     this.hasRealServer = true
   }
 
-  /** Returns the note for a failure that the real clock may have caused. */
-  listNotes(): string[] {
-    return this.gap === undefined ? [] : [describeGap(this.gap)]
+  /** Returns whether the run that has just ended stored times far ahead, and then went on with the real clock. */
+  hasMisled({ callClock }: ClockedRun): boolean {
+    return this.isMixed && callClock.hasMovedDatabase && !callClock.isNearRealTime
   }
 }

@@ -47,7 +47,7 @@ const findRead: Readonly<Record<ClockDialect, (text: SqlText, i: number) => Cloc
   sqlite(text, i) {
     const name = text.at(i)
     if (/^current_(timestamp|date|time)$/.test(name))
-      return /^(\.|as|\[)$/.test(text.at(i - 1)) ? undefined : { first: i, last: i, name, isMovable: true }
+      return /^(\.|as)$/.test(text.at(i - 1)) ? undefined : { first: i, last: i, name, isMovable: true }
     if (text.at(i + 1) !== '(' || !/^(date|time|datetime|julianday|unixepoch|strftime|timediff)$/.test(name)) return undefined
     const last = text.skip(i + 1) - 1
     const items = last === i + 2 ? [] : text.listItems(i + 2, last)
@@ -56,9 +56,6 @@ const findRead: Readonly<Record<ClockDialect, (text: SqlText, i: number) => Cloc
     return readsClock ? { first: i, last, name, isMovable: name !== 'timediff' } : undefined
   },
 }
-
-/** Matches every text that can read the clock without calling a user's function. */
-export const mayReadClock: RegExp = /now|current_|time|date\s*\(|\bage\b|utc_|julianday|unixepoch|today|tomorrow|yesterday/i
 
 /** @param isClockFunction tells the user's functions that return a reading of the real clock */
 export function listClockReads(text: SqlText, dialect: ClockDialect, isClockFunction?: (name: string) => boolean): ClockRead[] {
@@ -84,17 +81,17 @@ export type ClockUse =
   | { readonly kind: 'returned' }
 
 const conditionStart = /^(where|on|having|when|if|elsif|elseif|while|check|using|by|and|or)$/
+const conditionEnd = /^(and|or|then|join|where|order|group|returning)$/
 const clauseStart = /^(set|values|select|returning|return|;|begin|declare|then|else|loop)$/
 /** Match the tokens that end a `SELECT` or `RETURNING` list, and one of its items. */
 export const listEnd: RegExp = /^(from|into|where|group|having|window|order|limit|offset|fetch|for|union|intersect|except|on|returning)$/
 export const itemEnd: RegExp = new RegExp(`^,$|${listEnd.source}`)
 
-export function classifyRead(text: SqlText, { first, last, name }: Pick<ClockRead, 'first' | 'last' | 'name'>): ClockUse {
+export function classifyRead(text: SqlText, { first, name }: Pick<ClockRead, 'first' | 'name'>): ClockUse {
   const clause = findClause(text, first)
   const keyword = text.at(clause)
   if (conditionStart.test(keyword)) {
-    let end = last + 1
-    while (end < text.tokens.length && !/^(and|or|;|then|order|group|returning)$/.test(text.at(end))) end++
+    const end = text.find(findAncestor(text, first, clause), conditionEnd)
     const start =
       text.at(clause) === 'and' && text.tokens.slice(findClause(text, clause), clause).includes('between')
         ? findClause(text, clause)

@@ -24,6 +24,7 @@ const inserts = [
   'insert into t as x ("id") values (abs(1)) on conflict do nothing returning at',
   'insert into t (id) select 1 where true returning at',
   'insert into t (id) with c as (select 1 as n) select distinct n from c order by 1 returning at',
+  'insert into t (id) select 1 as id union all select 2 union select 3 where true on conflict do nothing returning at',
   'insert into t values (1, current_timestamp) returning at, current_date',
 ]
 
@@ -40,6 +41,9 @@ describe('PostgreSQL', () => {
     'select n from generate_series(1, 2), now() n where n is not distinct from now() group by 1',
     "select x.now, 'now() current_date' as current_date from (select now()) x -- now()",
     'select coalesce(x, now()) from (values (null::timestamptz)) v(x) group by coalesce(x, now()) having coalesce(x, now()) is not null',
+    "select now()::date - d as days, max(now()::timestamp(3) with time zone) from (values (date '2020-01-01')) v(d) group by now()::date - d",
+    'select distinct now(), (select current_date) order by now()',
+    'insert into t (id) select mode() within group (order by n) as offset from generate_series(1, 2) n returning at',
     'insert into t values (1) returning at',
     'insert into t (id, at) values (1, default), (2, DEFAULT) returning at',
     'with x as (insert into t (id) (select distinct on (n) n from generate_series(1, 2) n) returning at) select * from x',
@@ -57,6 +61,7 @@ describe('PostgreSQL', () => {
     'create view v as select now()',
     'create function f() returns timestamptz begin atomic insert into t default values; select now(); end',
     'create rule r as on insert to t do (select 1; select now())',
+    'insert into t (id) values (1) union select 2',
     'do $$ begin perform now(); end $$',
     "select 'now()', e'\\' now()', $a$ now() $a$, \"current_date\", app.now() /* now() */",
   ])('leaves %s alone', (sql) => {
@@ -74,6 +79,9 @@ describe('SQLite', () => {
     "select distinct datetime(unixepoch(), 'unixepoch') as a, date(julianday('now')) b, date('now') || date('now'), date('now') `c`",
     "select (select date('now')), case when 1 then date('now') end, 'now' where date('now') > '2000'",
     "select * from (select datetime('now', '+1 second'))",
+    "select date('now') > `a`.`b c`, date('now') [from] from (select 1 as `b c`) a",
+    'insert into `t` (`id`) select ? as `id` returning at',
+    'replace into t (id) select :from returning at, :current_time',
     ...inserts,
   ])('moves %s, and keeps its columns', async (sql) => {
     await created
@@ -82,8 +90,10 @@ describe('SQLite', () => {
     expect(listYears(shifted.rows)).toEqual([later])
   })
 
-  it("leaves a trigger's body alone", () => {
-    const sql = "create trigger r after insert on t begin select 1; update t set at = datetime('now'); end"
+  it.each([
+    "create trigger r after insert on t begin select 1; update t set at = datetime('now'); end",
+    'INSERT INTO `t` (`id`,`at`) VALUES ($1,$2)',
+  ])('leaves %s alone', (sql) => {
     expect(shift(sql, 'sqlite')).toBe(sql)
   })
 })

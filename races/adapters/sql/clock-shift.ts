@@ -37,13 +37,18 @@ export interface ShiftedSql {
 /** Replaces the text from `start` up to `end`. */
 type Edit = readonly [start: number, end: number, text: string]
 
+const setOperator = /^(union|intersect|except)$/
+const typeName = String.raw`\w+( \( \d+ \))?( with(out)? time zone)?`
+/** Matches the tokens of the expressions whose column PostgreSQL names after the reading `@`. */
+const namedAfterRead = new RegExp(String.raw`^(cast \( |\( |case .* else )*@( \)| end| as ${typeName} \)| : : ${typeName})*$`)
+
 export function shiftSql(text: SqlText, context: ShiftContext): ShiftedSql {
   const edits = listClockReads(text, context.dialect).flatMap((read) =>
     read.isMovable && isExecuted(text, read.first) ? shiftRead(text, read, context) : [],
   )
   const covered: ClockColumn[] = []
   for (const [i, token] of text.tokens.entries())
-    if (token === 'insert' && /^(into|or)$/.test(text.at(i + 1)) && isExecuted(text, i))
+    if (/^(insert|replace)$/.test(token) && /^(into|or)$/.test(text.at(i + 1)) && isExecuted(text, i))
       edits.push(...spellDefaults(text, i, context, covered))
   let [sql, offset] = ['', 0]
   // Several readings in one column have the same alias.
@@ -64,34 +69,27 @@ function isExecuted(text: SqlText, i: number): boolean {
 }
 
 function shiftRead(text: SqlText, read: ClockRead, context: ShiftContext): Edit[] {
-  return context.dialect === 'sqlite' ? shiftSqliteRead(text, read, context.leadMs) : [shiftPostgresRead(text, read, context)]
+  return context.dialect === 'sqlite' ? shiftSqliteRead(text, read, context.leadMs) : shiftPostgresRead(text, read, context)
 }
 
-function shiftPostgresRead(text: SqlText, { first, last, name }: ClockRead, { leadMs, transactionLeadMs }: ShiftContext): Edit {
+function shiftPostgresRead(text: SqlText, { first, last, name }: ClockRead, { leadMs, transactionLeadMs }: ShiftContext): Edit[] {
   const isPresent = /^(statement|clock)_/.test(name)
   const [start, end] = [text.starts[first] as number, text.ends[last] as number]
   const precision = Object.hasOwn(postgresClockTypes, name) ? text.sql.slice(text.ends[first], end) : ''
   const sum = `pg_catalog.${isPresent ? name : 'now'}() + interval '${(isPresent ? leadMs : transactionLeadMs) / 1000} seconds'`
-  const value = `cast(${sum} as ${postgresClockTypes[name] ?? 'timestamptz'}${precision})`
-  // A subquery gives its name to a column, also through a cast.
-  return [start, end, mayNameColumn(text, first, last) ? `(select ${value} as "${name}")` : value]
+  const edit: Edit = [start, end, `cast(${sum} as ${postgresClockTypes[name] ?? 'timestamptz'}${precision})`]
+  const clause = findClause(text, first)
+  const item = /^(select|returning)$/.test(text.at(clause)) ? findItem(text, clause, first) : undefined
+  if (item === undefined) return [edit]
+  const shape = [...text.tokens.slice(item.first, first), '@', ...text.tokens.slice(last + 1, item.last + 1)].join(' ')
+  return namedAfterRead.test(shape) ? [edit, insertAfter(text, item.last, ` as "${name}"`)] : [edit]
 }
 
-/** Returns whether PostgreSQL may name a column of the result after the expression from `first` to `last`. */
-function mayNameColumn(text: SqlText, first: number, last: number): boolean {
-  const clause = findClause(text, first)
-  const [before, after] = [text.at(first - 1), text.at(last + 1)]
-  if (!/^(select|returning)$/.test(text.at(clause))) return false
-  for (let group = text.parents[first] as number; group > clause; group = text.parents[group] as number) {
-    // An expression with columns must look the same wherever `GROUP BY` or `ORDER BY` repeats it.
-    const keepsName =
-      text.at(group) === 'case' ? !text.tokens.includes('by') : /^(cast|select|distinct|returning|[,(])$/.test(text.at(group - 1))
-    if (!keepsName) return false
-  }
-  return (
-    /^(select|distinct|all|returning|else|[,()])$/.test(before) &&
-    (itemEnd.test(after) || /^([:;)]|end|)$/.test(after) || (after === 'as' && before === '('))
-  )
+/** Returns the item around a token in the list that `SELECT` or `RETURNING` begins, or `undefined` if the token follows that list. */
+function findItem(text: SqlText, keyword: number, token: number): Pick<ClockRead, 'first' | 'last'> | undefined {
+  const listStart = keyword + (/^(distinct|all)$/.test(text.at(keyword + 1)) ? 2 : 1)
+  const first = text.listItems(listStart, token).at(-1) as number
+  return text.find(listStart, listEnd) > token ? { first, last: text.find(first, itemEnd) - 1 } : undefined
 }
 
 function shiftSqliteRead(text: SqlText, { first, last, name }: ClockRead, leadMs: number): Edit[] {
@@ -108,17 +106,15 @@ function shiftSqliteRead(text: SqlText, { first, last, name }: ClockRead, leadMs
   // SQLite names a column without an alias after the text of its expression.
   for (let level = text.parents[first] as number, i = first - 1; i >= 0; i--) {
     if (i === level) level = text.parents[i] as number
-    if (text.parents[i] !== level || !/^(select|returning)$/.test(text.at(i))) continue
-    const listStart = i + (/^(distinct|all)$/.test(text.at(i + 1)) ? 2 : 1)
-    const start = text.listItems(listStart, first).at(-1) as number
-    const end = text.find(start, itemEnd) - 1
+    const item = text.parents[i] === level && /^(select|returning)$/.test(text.at(i)) ? findItem(text, i, first) : undefined
+    if (item === undefined) continue
+    const { first: start, last: end } = item
     const isWord = (token: string): boolean => /^["'\p{L}_]/u.test(token)
     const endsWithOperand =
       /^([^\p{L}\w"')?]|and|or|is|not|like|glob|in|collate|escape)$/u.test(text.at(end - 1)) ||
       /^(end|isnull|notnull|null)$/.test(text.at(end))
     const hasAlias = end > start && isWord(text.at(end)) && !endsWithOperand
-    const isInList = text.find(listStart, listEnd) > first
-    if (isInList && !hasAlias) edits.push(insertAfter(text, end, ` as ${quoteName(text.sql.slice(text.starts[start], text.ends[end]))}`))
+    if (!hasAlias) edits.push(insertAfter(text, end, ` as ${quoteName(text.sql.slice(text.starts[start], text.ends[end]))}`))
   }
   return edits
 }
@@ -140,7 +136,8 @@ function spellDefaults(text: SqlText, verb: number, context: ShiftContext, cover
   let source = listed === undefined ? next : text.skip(next)
   if (text.at(source) === 'overriding') source += 3
   const edits: Edit[] = []
-  const rows = text.at(source) === 'values' ? text.listItems(source + 1, text.find(source + 1, /^(on|returning|union|order)$/)) : []
+  const rowsEnd = text.find(source + 1, /^(on|returning|union|order)$/)
+  const rows = text.at(source) === 'values' && text.at(rowsEnd) !== 'union' ? text.listItems(source + 1, rowsEnd) : []
   const width = rows[0] === undefined ? 0 : text.listItems(rows[0] + 1, text.skip(rows[0]) - 1).length
   const given = (listed ?? columns.slice(0, width).map(({ name }) => name)).map(fold)
   const missing = [...values.keys()].filter((name) => !given.includes(name))
@@ -156,11 +153,18 @@ function spellDefaults(text: SqlText, verb: number, context: ShiftContext, cover
       if (missing.length > 0) edits.push(insertBefore(text, text.skip(row) - 1, `, ${expressions}`))
     }
   } else {
-    const select = text.at(source) === 'with' ? text.find(source, /^select$/) : source + (text.at(source) === '(' ? 1 : 0)
-    const isCompound = /^(union|intersect|except)$/.test(text.at(text.find(select, /^(union|intersect|except)$/)))
-    if (listed === undefined || text.at(select) !== 'select' || isCompound || text.at(text.skip(source)) === 'union') return []
-    const listStart = text.at(select + 2) === 'on' ? text.skip(select + 3) : select + 1
-    if (missing.length > 0) edits.push(insertAfter(text, text.find(listStart, listEnd) - 1, `, ${expressions}`))
+    // A value that differs in each row would change which rows are equal.
+    const mayDeduplicate = /\b(distinct|intersect|except|union(?! all))\b/.test(text.tokens.join(' '))
+    if (mayDeduplicate && /clock_timestamp|random|nextval/i.test(expressions)) return []
+    if (listed === undefined || setOperator.test(text.at(text.skip(source)))) return []
+    for (let select = text.at(source) === 'with' ? text.find(source, /^select$/) : source + (text.at(source) === '(' ? 1 : 0); ; ) {
+      if (text.at(select) !== 'select') return []
+      const listStart = text.at(select + 2) === 'on' ? text.skip(select + 3) : select + 1
+      if (missing.length > 0) edits.push(insertAfter(text, text.find(listStart, listEnd) - 1, `, ${expressions}`))
+      const operator = text.find(select, setOperator)
+      if (!setOperator.test(text.at(operator))) break
+      select = operator + (text.at(operator + 1) === 'all' ? 2 : 1)
+    }
   }
   if (missing.length > 0 && text.at(source) !== 'default')
     edits.push(

@@ -32,6 +32,7 @@ it.each([
   ["insert into audit (op, at) values (data ->> 'op', now())", 'audit', 'at'],
   ['insert into audit select now(), new.*', 'audit', undefined],
   ['insert into jobs values (1) on conflict (id) do update set seen = now()', 'jobs', 'seen'],
+  ['create function pg_temp.f() as $f$ begin insert into jobs (seen) values (now()); end $f$; select pg_temp.f()', 'jobs', 'seen'],
   ['declare t timestamptz := now(); begin update jobs set seen = t; end', 'jobs', 'seen'],
 ])('knows that %s only stores a reading', (code, table, column) => {
   expect(inspect(code)).toMatchObject({ compares: false, stamped: [{ table, column }] })
@@ -41,3 +42,8 @@ it.each(["select * from t where a < 'now()x' and b = 'now' -- or now()", 'select
   'finds no reading in %s',
   (code) => expect(inspect(code).reads).toBe(false),
 )
+
+it('lists only the names in the condition that has the reading', () => {
+  const sql = 'with due as (select id from jobs where (until < now()) for update) update jobs set seen = 1'
+  expect(new ClockAnalysis('postgres', undefined).inspect(sql).comparedNames).toEqual(['where', 'until', 'now', 'for', 'update'])
+})

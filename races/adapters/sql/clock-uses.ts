@@ -123,16 +123,21 @@ export class ClockAnalysis {
     }
     const findTables = (name: string): readonly ClockTable[] => this.#schema?.findTables(name.toLowerCase()) ?? []
     for (const table of [...new Set(listNames(text))].flatMap(findTables)) add(this.inspect(table.readCode, `view or policy ${table.name}`))
-    const runsLiterals = text.at(0) === 'do' || (fixedBy !== undefined && text.tokens.includes('execute'))
+    // Sequelize's `findOrCreate` defines, calls and drops a function in one request.
+    const block = text.at(0) === 'do' ? 'a DO block' : text.tokens.includes('pg_temp') ? 'a temporary function' : undefined
+    const runsLiterals = block !== undefined || (fixedBy !== undefined && text.tokens.includes('execute'))
+    const reset = text.tokens.flatMap((token, i) => (token === 'default' && text.at(i - 1) === '=' ? text.nameAt(i - 2) : []))
     for (const [i, token] of text.tokens.entries()) {
       if (text.at(i + 1) === '(') for (const code of this.#inspectFunctions(text.nameAt(i))) add(code)
       if (token === 'moddatetime') uses.stamped.push({ table: undefined, column: text.nameAt(i + 2) })
       const literal = runsLiterals ? /^(?:e?'(.*)'|(\$\w*\$)(.*)\2)$/is.exec(token) : null
-      if (literal !== null) add(this.inspect(literal[3] ?? literal[1]?.replaceAll("''", "'") ?? '', fixedBy ?? 'a DO block'))
+      if (literal !== null) add(this.inspect(literal[3] ?? literal[1]?.replaceAll("''", "'") ?? '', fixedBy ?? block))
       if (!/^(insert|replace|update|delete|merge|copy)$/.test(token) || /^(for|key|do)$/.test(text.at(i - 1))) continue
       for (const table of findTables(readTarget(text, i).table)) {
         add(this.#inspectTriggers(table), table.name)
-        if (token !== 'update' && token !== 'delete') uses.defaulted.push(...this.listDefaulted(table))
+        const defaulted = token === 'delete' ? [] : this.listDefaulted(table)
+        if (token !== 'update') uses.defaulted.push(...defaulted)
+        uses.stamped.push(...defaulted.filter(({ column = '' }) => reset.includes(column)))
       }
     }
     uses.reads ||= uses.defaulted.length + uses.stamped.length > 0

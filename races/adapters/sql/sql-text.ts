@@ -1,7 +1,14 @@
 /** Navigates SQL text by its tokens and their nesting, for code that must know where in the text something stands. */
-import { type SqlDialectName, scanSql } from './statement.ts'
+import { type SqlDialectName, tokenPatterns } from './statement.ts'
 
 export type ClockDialect = SqlDialectName | 'sqlite'
+
+/** SQLite quotes names in three ways, and a keyword can name a parameter, as in `:from`. */
+const patterns: Readonly<Record<ClockDialect, RegExp>> = {
+  ...tokenPatterns,
+  sqlite:
+    /(--.*|\/\*[\s\S]*?\*\/)|('(?:[^']|'')*'|[:@$?]\w+|\d+\b)|["`[](?<name>(?<=")(?:[^"]|"")*|(?<=`)[^`]*|(?<=\[)[^\]]*)["`\]]|[\p{L}\w$]+|\S/giu,
+}
 
 /** The tokens of a text, with their nesting. Parentheses and `CASE ... END` are the groups. */
 export class SqlText {
@@ -19,9 +26,9 @@ export class SqlText {
   constructor(sql: string, dialect: ClockDialect) {
     this.sql = sql
     const open: number[] = []
-    for (const { 0: text, 1: comment, 2: literal, groups, index } of scanSql(sql, dialect === 'mysql' ? dialect : 'postgres')) {
-      if (comment !== undefined || text === '`') continue
-      const name = groups?.['name'] ?? (sql[index - 1] === '`' && sql[index + text.length] === '`' ? text : undefined)
+    for (const { 0: text, 1: comment, 2: literal, groups, index } of sql.matchAll(patterns[dialect])) {
+      if (comment !== undefined) continue
+      const name = groups?.['name']
       const token = name !== undefined ? `"${name.replaceAll('""', '"')}` : (literal ?? text.toLowerCase())
       const opener = this.tokens[open.at(-1) ?? -1]
       if ((/^[)\]]$/.test(token) && opener !== undefined) || (token === 'end' && opener === 'case'))
@@ -55,9 +62,9 @@ export class SqlText {
     return i
   }
 
-  /** Tests a token, unless it is a field's name or the last word of `IS DISTINCT FROM`. */
+  /** Tests a token, unless it is a field, an alias, or the last word of `IS DISTINCT FROM` or `WITHIN GROUP`. */
   matches(i: number, pattern: RegExp): boolean {
-    return pattern.test(this.at(i)) && this.at(i - 1) !== '.' && !(this.at(i) === 'from' && this.at(i - 1) === 'distinct')
+    return pattern.test(this.at(i)) && !/^(\. |as (?!select$|values$)|distinct from$|within group$)/.test(`${this.at(i - 1)} ${this.at(i)}`)
   }
 
   /** Splits the tokens from `start` up to `end` at their commas, and returns the first token of each part. */

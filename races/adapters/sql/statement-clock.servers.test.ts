@@ -7,8 +7,8 @@ import mariadb from 'mariadb'
 import mysql from 'mysql2/promise'
 import pg from 'pg'
 import postgres from 'postgres'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { checkRaces } from '../../../api/races.ts'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { checkRaces, controlled } from '../../../api/races.ts'
 import { mariadbSkipNote, startTestMariadb } from '../../testing/mariadb.ts'
 import { raceOf } from '../../testing/outcomes.ts'
 import { postgresSkipNote, startTestPostgres } from '../../testing/postgres.ts'
@@ -136,11 +136,15 @@ for (const [name, dialect, skipNote, open] of clients)
           check: async () => (await count('done_by <> owner')) === 0,
           latency: 10_000,
           separate: true,
-          schedules: 80,
+          schedules: 1000,
         })
       }
       expect((await raceOf(search(false))).message).toContain(`ends_at = ${at(5)} where`)
-      expect(await search(true)).toMatchObject({ gaps: [], untested: expect.not.arrayContaining([expect.stringMatching(/repeat|clock/)]) })
+      expect(await search(true)).toMatchObject({
+        exhausted: true,
+        gaps: [],
+        untested: expect.not.arrayContaining([expect.stringMatching(/repeat|clock/)]),
+      })
     })
 
     it('moves a default too, and the clock of check, but leaves the connections with the real time', async () => {
@@ -204,6 +208,82 @@ describe.skipIf(postgresSkipNote !== '')(`the stored code of PostgreSQL${postgre
         .then(() => pool.query('select reap()'))
     const check = async () => (await pool.query('select * from beats')).rowCount === 0
     await expect(checkRaces({ setup, calls: { work }, check })).rejects.toThrow(/note: Virtual time has passed.*function reap/)
+  })
+
+  it('has a gap and no false alarm if only check reads the real clock', async () => {
+    const hold = () =>
+      pool.query("insert into beats (ends_at) select now() + '30s' where not exists (select from beats where ends_at > now())")
+    const check = async () => (await pool.query('select * from live')).rowCount === 1
+    const calls = { twice: () => hold().then(() => sleep(60_000).then(hold)) }
+    await expect(checkRaces({ setup, calls, check })).rejects.toThrow(/real-clock.*because of view or policy live/s)
+  })
+
+  it('has a gap if an update restores a default that is then compared', async () => {
+    await pool.query('create table pings (at timestamptz default now())')
+    const sql = "update pings set at = default; delete from pings where at < now() - interval '1s'"
+    await expect(search(sql)).rejects.toThrow('column at')
+  })
+
+  it("does not let a poller's waits age the time that a trigger has stored", async () => {
+    let stale = 0
+    async function poll() {
+      await pool.query('update beats set n = n + 1 where n < 5')
+      stale += (await pool.query('select from beats where seen_at < $1', [new Date(Date.now() - 5000)])).rowCount as number
+    }
+    await checkRaces({
+      async setup() {
+        await setup()
+        stale = 0
+        return setInterval(poll, 4000)
+      },
+      teardown: clearInterval,
+      calls: { a: () => pool.query('select 1') },
+      check: () => stale === 0,
+      schedules: 5,
+    })
+  })
+
+  it('has no gap for a poller that calls a function which compares with the clock', async () => {
+    const result = await checkRaces({
+      setup: () => setup().then(() => setInterval(() => pool.query('select reap()'), 1000)),
+      teardown: clearInterval,
+      calls: { a: () => pool.query('update beats set n = 1') },
+      check: () => true,
+      schedules: 5,
+    })
+    expect(result.untested).toContainEqual(expect.stringContaining('The waits of polling workers'))
+  })
+
+  it.each(['calls', 'operations'])('reports a race of first use although a search of %s starts again', async (kind) => {
+    const logIn = controlled(async () => 'token', 'logIn', { effect: true })
+    let token: string | undefined
+    async function work() {
+      token ??= await logIn()
+      await sleep(10)
+      await pool.query('update beats set ends_at = now()')
+      await pool.query('select reap()')
+      return token
+    }
+    const search =
+      kind === 'calls'
+        ? checkRaces({ setup, calls: { a: work, b: work }, schedules: 5 })
+        : checkRaces({ setup, operations: { work }, schedules: 5 })
+    await expect(search).rejects.toThrow('Only the first run')
+  })
+
+  it('does not wait for a mocked date in the future when the clock stops following it', async () => {
+    async function work() {
+      await pool.query('update beats set ends_at = now()')
+      await pool.query('select reap(), $1::text', [Date.now()])
+      await pool.query('select 1')
+    }
+    vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 86_400_000 })
+    await expect(checkRaces({ setup, calls: { work }, check: () => true }).finally(vi.useRealTimers)).rejects.toThrow('has mocked Date')
+  })
+
+  it('names the real clock in a report of operations', async () => {
+    const expire = () => sleep(6000).then(() => pool.query('select reap()').then(() => {}))
+    await expect(checkRaces({ setup, operations: { expire }, check: () => false, schedules: 5 })).rejects.toThrow(/check.*function reap/s)
   })
 
   it('keeps now() constant within a transaction', async () => {

@@ -4,7 +4,7 @@ import { rawContext } from '../../scheduler/context.ts'
 import type { DatabaseClock } from '../../scheduler/database-clock.ts'
 import { noteRealComparison, noteRealReading } from '../../scheduler/real-clock.ts'
 import type { Run } from '../../scheduler/run.ts'
-import { type ClockColumn, listNames, mayReadClock } from './clock-reads.ts'
+import { type ClockColumn, listNames } from './clock-reads.ts'
 import { type ColumnDefaults, type ShiftedSql, shiftSql } from './clock-shift.ts'
 import { type ClockSchema, type ClockUses, findClockAnalysis } from './clock-uses.ts'
 import { type ClockDialect, SqlText } from './sql-text.ts'
@@ -47,7 +47,7 @@ export class StatementClock {
     const clock = settings.databaseClock
     this.#clock = clock
     const uses = findClockAnalysis(this.#dialect, statement.schema).inspect(statement.sql, statement.fixedBy)
-    const obstacle = uses.obstacle ?? this.#findStaleComparison(run, statement, uses)
+    const obstacle = uses.obstacle ?? this.#findStaleComparison(statement, uses, callClock.mockOffsetMs !== undefined)
     if (obstacle !== undefined) clock?.stop(obstacle)
     if (!clock?.isMovable) {
       if (uses.compares) noteRealComparison(run, statement.sql, clock?.obstacle)
@@ -73,14 +73,18 @@ export class StatementClock {
   /** Like `prepare`, for a statement that is sent directly, such as one of `setup` or `check`. */
   prepareDirect(statement: ClockedStatement): ClockShift | undefined {
     const run = rawContext()?.call.run
-    if (run?.phase === 'setup') this.#clock = run.settings.databaseClock
-    const mayRead = this.#dialect === 'mysql' || mayReadClock.test(statement.sql) || /\binsert\b/i.test(statement.sql)
-    const leadMs = mayRead ? (this.#clock?.takeLead() ?? 0) : 0
+    const isSetup = run?.phase === 'setup'
+    if (isSetup) this.#clock = run.settings.databaseClock
+    const clock = this.#clock
+    if (clock === undefined || clock.takeLead() === 0) return undefined
+    // `check` must not judge the times that the calls have stored by another clock.
+    if (run !== undefined && !isSetup && /^\s*(select|with)\b/i.test(statement.sql)) {
+      const uses = findClockAnalysis(this.#dialect, statement.schema).inspect(statement.sql)
+      const obstacle = uses.obstacle ?? this.#findStaleComparison(statement, uses, false)
+      if (obstacle !== undefined) clock.stop(obstacle)
+    }
     // The first `setup` has no schema yet, and all must store the same.
-    return (
-      this.#clock &&
-      this.#createShift(this.#clock, run?.phase === 'setup' ? { ...statement, schema: undefined } : statement, leadMs, leadMs)
-    )
+    return this.#createShift(clock, isSetup ? { ...statement, schema: undefined } : statement, clock.takeLead(), clock.takeLead())
   }
 
   #createShift(clock: DatabaseClock, statement: ClockedStatement, leadMs: number, transactionLeadMs: number): ClockShift | undefined {
@@ -104,16 +108,18 @@ export class StatementClock {
     return shiftSql(text, { dialect: this.#dialect, leadMs, transactionLeadMs, findDefaults })
   }
 
-  /** Returns a noun phrase for a column that a statement compares with the moved clock, although it may hold the real time. */
-  #findStaleComparison(run: Run, { schema }: ClockedStatement, { comparedNames, text }: ClockUses): string | undefined {
-    if (comparedNames.length === 0) return undefined
+  /** Returns a noun phrase for a column that may hold the real time, if a statement compares it with the moved clock or with a parameter. */
+  #findStaleComparison({ schema }: ClockedStatement, { comparedNames, text }: ClockUses, isMocked: boolean): string | undefined {
+    if (comparedNames.length === 0 && this.#stale.size === 0) return undefined
     const names = listNames(text)
     // Under a mocked date, the rows of `setup` and of earlier hooks have such columns too.
-    const tables = run.callClock.mockOffsetMs === undefined ? [] : names.flatMap((name) => schema?.findTables(name.toLowerCase()) ?? [])
+    const tables = isMocked ? names.flatMap((name) => schema?.findTables(name.toLowerCase()) ?? []) : []
     const stale = [...this.#stale.values(), ...tables.flatMap((table) => findClockAnalysis(this.#dialect, schema).listStamped(table))]
-    const isAmong = (name: string | undefined, all: readonly string[]): boolean =>
-      name === undefined || all.some((one) => isSameName(one, name))
-    const found = stale.find(({ table, column }) => isAmong(table, names) && isAmong(column, comparedNames))
+    // The parameter is probably computed from the application's date.
+    const isBounded = (i: number): boolean => /^[<>] (= )?[$?:@]/.test(text.tokens.slice(i + 1, i + 4).join(' '))
+    const compared = isMocked ? comparedNames : [...comparedNames, ...text.tokens.flatMap((_, i) => (isBounded(i) ? text.nameAt(i) : []))]
+    const isAmong = (name: string | undefined, all: readonly string[]): boolean => all.some((one) => isSameName(one, name ?? one))
+    const found = stale.find(({ table, column }) => isAmong(table, names) && isAmong(column, column ? compared : comparedNames))
     return (
       found &&
       `the times that the database itself stores in ${found.column === undefined ? `table ${found.table}` : `column ${found.column}`}`

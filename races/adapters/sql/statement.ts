@@ -47,7 +47,7 @@ export interface ParsedSql {
  * The pattern of one token in each SQL dialect. The groups are: a comment, a literal or parameter, a delimiter, and a quoted identifier.
  * MySQL executes comments that start with `!`.
  */
-const tokenPatterns: Readonly<Record<SqlDialectName, RegExp>> = {
+export const tokenPatterns: Readonly<Record<SqlDialectName, RegExp>> = {
   postgres:
     /(--.*|\/\*[\s\S]*?\*\/)|(e'(?:[^'\\]|\\[\s\S]|'')*'|'(?:[^']|'')*'|\$(?<tag>[a-z_]\w*|)\$[\s\S]*?\$\k<tag>\$|\$?\d+\b)|"(?<name>(?:[^"]|"")*)"|[\p{L}\w$]+|\S/giu,
   mysql:
@@ -61,14 +61,9 @@ const serverVerb = /^(lock|unlock|listen|unlisten|notify|show|discard)$/
 const serverWord = /^(pg_\w+|nextval|setval|get_lock|release_(all_)?locks?|is_(free|used)_lock|information_schema|global)$/
 const unnamedReader = /^((query|table|cursor|schema|database)_to_xml\w*|ts_(stat|rewrite)|lo_(get|open|export)|txid_status)$/
 
-/** Returns the match of each token and comment; see `tokenPatterns`. */
-export function scanSql(sql: string, dialect: SqlDialectName): RegExpExecArray[] {
-  return [...sql.matchAll(tokenPatterns[dialect])]
-}
-
 /** Splits SQL text into tokens, with identifiers in the case in which the server looks them up; see `ParsedSql.spellings`. */
 export function tokenizeSql(sql: string, dialect: SqlDialectName): string[] {
-  return scanSql(sql, dialect).flatMap(([text, comment, literal, , name]) => {
+  return [...sql.matchAll(tokenPatterns[dialect])].flatMap(([text, comment, literal, , name]) => {
     if (comment !== undefined) return []
     if (literal !== undefined) return '?'
     if (name !== undefined) return name.replaceAll(text.charAt(0).repeat(2), text.charAt(0))

@@ -17,6 +17,8 @@ export class SqliteClock {
   readonly #statements: StatementClock = new StatementClock('sqlite')
   /** The schema of each connection in each run. */
   readonly #schemas: WeakMap<Run, Map<SqliteReader, ClockSchema | undefined>> = new WeakMap()
+  /** The schema of the calls' latest statement, which `check` probably uses too. */
+  #latest: ClockSchema | undefined
   readonly #parse: (json: string) => ClockSchema = memoize((json: string): ClockSchema => {
     const tables = (JSON.parse(json) as ClockTable[]).map((table) => ({ ...table, schema: 'main' }))
     return { findTables: (name) => tables.filter((table) => table.name.toLowerCase() === name), listFunctionSources: () => [] }
@@ -29,11 +31,12 @@ export class SqliteClock {
       const [row] = await reader.query(schemaQuery).catch(() => [])
       schemas.set(reader, row && this.#parse(String(row['json'])))
     }
-    return this.#statements.prepare(run, { sql, schema: reader && schemas.get(reader), fixedBy })
+    this.#latest = reader && schemas.get(reader)
+    return this.#statements.prepare(run, { sql, schema: this.#latest, fixedBy })
   }
 
   prepareDirect(sql: string): ClockShift | undefined {
-    return this.#statements.prepareDirect({ sql, schema: undefined })
+    return this.#statements.prepareDirect({ sql, schema: /^\s*select\b/i.test(sql) ? this.#latest : undefined })
   }
 
   /** Records the gap of a synchronous client's statement, which always reads the real clock. */
