@@ -95,8 +95,7 @@ const suites: readonly Suite[] = [
 ]
 
 /** Matches the messages that name a cause in the suite, and its remedy. */
-const refusal =
-  /turn off the test runner's fake timers, or fake only Date|depends on the database's real clock.*restore Date|share a transaction that the test began.* a pool/s
+const refusal = /turn off the test runner's fake timers, or fake only Date|share a transaction that the test began.* a pool/s
 
 export const suiteCases: readonly CorpusCase[] = suites.flatMap((suite) => {
   const runnerNote = suite.runner !== 'Jest' || existsSync(jest) ? '' : ' (skipped: run npm ci --ignore-scripts --prefix examples/found)'
