@@ -20,9 +20,9 @@ const libraries = [
   'tla',
   'runtime',
   'histories',
+  'servers',
   'races',
   'cluster',
-  'servers',
   'traces',
   'maelstrom',
   'databases',
@@ -39,9 +39,9 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   tla: ['io', 'checker'],
   runtime: [],
   histories: ['io', 'properties', 'runtime'],
+  servers: ['io'],
   races: ['properties', 'runtime', 'histories', 'servers'],
   cluster: ['io', 'properties', 'runtime', 'histories', 'servers'],
-  servers: ['io'],
   traces: ['io', 'checker', 'properties', 'models', 'runtime', 'races', 'cluster', 'servers'],
   maelstrom: ['io', 'checker', 'properties', 'runtime', 'histories', 'cluster'],
   databases: ['properties', 'histories', 'servers'],
@@ -212,7 +212,7 @@ describe('the source and documentation', () => {
       /^(runtime|races|cluster|maelstrom|histories\/recording)\/|^checker\/language\/calls\/mistakes/,
       // These systems under test read the virtual clock.
       /^traces\/systems\/(testing\/|.*\.test\.ts$)/,
-      /^(traces\/fuzz\/virtual-time|traces\/steering\/protocol-replay\.slow|api\/clusters\/time-and-crashes)\.test\.ts$/,
+      /^(traces\/fuzz\/virtual-time|traces\/steering\/(protocol-replay\.slow|server-requests\.servers)|api\/clusters\/time-and-crashes)\.test\.ts$/,
       // These compare with the timestamps of files.
       /^cli\/(watch\/watch|checkpoint\/directory-lock\.test)\.ts$/,
       // These wait for another thread, or for code that never reads a clock.

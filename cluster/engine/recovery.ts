@@ -59,7 +59,7 @@ export class RecoveryWatch {
   isComplete = false
   /** The system timers that are pending or have fired. */
   readonly systemTimers: Set<SystemTimer> = new Set()
-  /** Whether the first stage is half over. Until it ends, the databases call `noteActivity`. */
+  /** Whether the first stage is half over. Until it ends, the simulator calls `noteActivity`. */
   isStalled = false
   /**
    * The property that has held only after a jump, although a database was active beforehand. The jump may then have ended a lease that a

@@ -64,6 +64,7 @@ export class TimeScales {
       : random.logUniform(shortestMs, maxMs)
     const quietMs = random.chance(0.1) ? Math.max(durationMs, minMs) : limit((1 + random.next()) * longestMs, ordinary.events / 4)
     const { startupEffects, storesData = false } = measured
-    return { durationMs, quietMs: Math.ceil(quietMs), latencyMs, timersMs, startupEffects, storesData }
+    const maxLeaseMs = hasServers ? Math.ceil(limit(long.maxMs, ordinary.events)) : undefined
+    return { durationMs, quietMs: Math.ceil(quietMs), latencyMs, timersMs, startupEffects, storesData, maxLeaseMs }
   }
 }

@@ -52,9 +52,9 @@ it('accepts every setting, and as many nodes as the limit allows', () => {
 
 it('numbers the hosts of a program only if it has several, and spares a program without an entry from crashes', () => {
   expect(listRoles({ app: { entry, count: 2 }, client: { spare: ['pause'] } })).toEqual([
-    { program: 'app', host: 'app-0', isClient: false, spared: [] },
-    { program: 'app', host: 'app-1', isClient: false, spared: [] },
-    { program: 'client', host: 'client', isClient: true, spared: ['pause', 'crash', 'stop'] },
+    { program: 'app', host: 'app-0', isClient: false, isServer: false, spared: [] },
+    { program: 'app', host: 'app-1', isClient: false, isServer: false, spared: [] },
+    { program: 'client', host: 'client', isClient: true, isServer: false, spared: ['pause', 'crash', 'stop'] },
   ])
 })
 
@@ -71,4 +71,21 @@ describe('an entry', () => {
     symlinkSync('main.js', locate('link.js'))
     expect((await observeStarts({ app: { entry: createEntry(locate) } })).results).toEqual([locate(expected)])
   })
+})
+
+it.each([
+  [{ server: 'mysql://root:secret@localhost/app' }, "programs.db.server: mysql is not supported; give 'postgres' or 'redis'"],
+  [{ server: undefined }, 'programs.db.server is not set'],
+  [{ server: 'postgres', count: 2 }, 'programs.db is a server, which takes no count'],
+  [{ server: 'postgres', observe: () => 1 }, 'programs.db.observe must be a query'],
+  [{ server: 'redis', prepare: 'set a 1' }, 'programs.db.prepare must be a function'],
+])('refuses the database %o', (db, message) => {
+  expect(() => validatePrograms({ app: { entry: 'app.js' }, db: db as object }, 10)).toThrow(message)
+})
+
+it('spares a database from halfOpen unless the faults list it', () => {
+  expect([[], ['halfOpen'] as const].map((faults) => listRoles({ db: { server: 'redis' } }, faults)[0]?.spared)).toEqual([
+    ['stop', 'halfOpen'],
+    ['stop'],
+  ])
 })

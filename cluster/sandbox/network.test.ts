@@ -55,7 +55,7 @@ describe('host names', { tags: 'slow' }, () => {
   })
 
   it.each([
-    ['cache', 3000, 'ENOTFOUND', /No node has bound cache:3000, which client.*checkRaces/],
+    ['cache', 3000, 'ENOTFOUND', /No node has bound cache:3000, which client.*server: 'postgres' or 'redis'/],
     ['cache', 6379, 'ENOTFOUND', /cache:6379 \(Redis\)/],
     ['payments', 80, 'ECONNREFUSED', /payments listens on 3000/],
     ['localhost', 3000, 'ECONNREFUSED', /ambiguous: payments, orders-0 and orders-1/],

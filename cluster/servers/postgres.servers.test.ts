@@ -299,3 +299,26 @@ describe.skipIf(postgresPrograms() === null)(
     })
   },
 )
+
+it.skipIf(postgresPrograms() === null)(
+  `finds the stale write of a worker that pauses for longer than its lease, and passes its fix${postgresPrograms() === null ? ` (skipped: ${addedRemedy})` : ''}`,
+  async () => {
+    const check = (fence: string) => {
+      const source = `${poolHeader}
+        const me = "'" + process.env.HOSTNAME + "'"
+        export const add = () => query('insert into job default values')
+        setInterval(async () => {
+          const next = 'select id from job where done_by is null and lease_end < now() limit 1 for update skip locked'
+          const [job] = await query(\`update job set owner = \${me}, lease_end = now() + '30 s' where id = (\${next}) returning id\`).catch(() => [])
+          if (job) await sleep(100).then(() => query(\`update job set done_by = \${me} where id = \${job.id} ${fence}\`)).catch(() => {})
+        }, 2000)`
+      const prepare = "create table job (id serial, owner text, done_by text, lease_end timestamptz default '-infinity')"
+      const db = { server: 'postgres', prepare, observe: 'select from job where done_by <> owner' }
+      const programs = { app: { entry: createProject({ 'app.mjs': source })('app.mjs'), count: 2 }, db }
+      const always = { isFenced: ({ db }: Untyped) => db[0].state.length === 0 }
+      return checkCluster({ programs, calls: { add: (node) => node.add() }, always, runs: 100, quiet: true })
+    }
+    await expect(check('')).rejects.toThrow(/^isFenced is violated/)
+    await check('and owner = \x24{me}')
+  },
+)

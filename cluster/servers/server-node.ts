@@ -67,7 +67,7 @@ export class ServerNode {
     const outbox: (RelayReply | 'end')[] = []
     const exchanges = new WeakMap<RelayRequest, LoggedExchange>()
     const session = this.relay.accept({ write: (reply) => outbox.push(reply), end: () => outbox.push('end') })
-    const send = frameConnection(socket, (bytes) =>
+    const { client, send } = frameConnection(socket, (bytes) =>
       session.split(bytes).map((request) => {
         const text = node.simulator.log === null ? undefined : request.describe()
         const exchange = text === undefined || text.isUnknown ? undefined : { request: text }
@@ -81,9 +81,9 @@ export class ServerNode {
           socket.end()
           continue
         }
-        const { log, recovery } = node.simulator
-        const text = log === null && !recovery.isStalled ? undefined : reply.describe()
-        if (recovery.isStalled && text?.isEmpty === false) recovery.noteActivity()
+        const { log, watchesReplies } = node.simulator
+        const text = log !== null || watchesReplies ? reply.describe() : undefined
+        if (watchesReplies && text?.isEmpty === false) node.simulator.countReply(client)
         const exchange = reply.request && exchanges.get(reply.request)
         if (exchange !== undefined) exchange.reply = text ?? exchange.reply ?? { shown: '', isEmpty: true }
         send({ text: text?.shown, exchange, receive: (peer) => peer.push(reply.bytes) })

@@ -23,7 +23,7 @@ const maxTimersBetweenPolls = 10
 const datePattern = /\b(202[34]-\d\d-\d\d|1[67]\d{8}(\d{3})?\b)/
 /** The time after which the date in a waiting request counts as old. */
 const maxRequestAgeMs = 1000
-const maxListed = { requests: 12, length: 100 } as const
+const maxListed = { requests: 8, length: 100 } as const
 
 interface HeldRequest {
   readonly sender: Incarnation
@@ -142,8 +142,7 @@ export class ServerRequests {
   #explainAbsence({ node, action }: RequestStep): string {
     const { simulator, pending } = this.#steering
     const name = simulator.nameOf(node)
-    const problem = `${name} has sent no request that matches ${this.#patterns.get(action)}`
-    if (!simulator.incarnationOf(node).isAlive) return `${problem}, because it is down`
+    const problem = `${name} has sent no request that matches ${this.#patterns.get(action)}${simulator.incarnationOf(node).isAlive ? '' : ', and is down'}`
     const awaited = new Set(pending.flatMap((message) => (message.from === node ? (this.#classify(message)?.actions ?? []) : [])))
     const sent = simulator.log?.steps
       .flatMap((step) => step.sent)
