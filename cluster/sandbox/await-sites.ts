@@ -2,7 +2,7 @@
  * Finds the line of code that awaits the reply of a database. The stack of the request's write rarely has it, because a pool writes from a
  * callback. Instead, each `await` and `then` records its line, and the first that the reply resumes outside the client library counts.
  */
-import { promiseHooks } from 'node:v8'
+import v8 from 'node:v8'
 import { findPackageName, formatCallSite, isForeignFile, listCallSites } from '../../runtime/caller-files.ts'
 import { type LoggedExchange, sourceLine } from '../engine/log.ts'
 import type { ClusterSimulator } from '../engine/simulator.ts'
@@ -35,7 +35,7 @@ export function trackAwaitSites(simulator: ClusterSimulator): void {
     exchange[sourceLine] = formatCallSite(site)
     pauses.get(exchange)?.()
   }
-  const stop = promiseHooks.createHook({ init, before })
+  const stop = v8.promiseHooks.createHook({ init, before })
   awaited = undefined
   simulator.observer.onStop(() => stop())
 }

@@ -19,10 +19,12 @@ it.each([
   'create user mapping for public server s',
 ])('leaves %s alone', (sql) => expect(analyzeStatement(sql)).toMatchObject({ rewritten: sql, forbidden: undefined }))
 
-it.each(['drop database app', 'select 1; /* ! */ ALTER SYSTEM reset all', 'do $$ begin if true then create user x; end if; end $$'])(
-  'forbids %s',
-  (sql) => expect(analyzeStatement(sql).forbidden).toMatch(/^[A-Z]+ [A-Z]+$/),
-)
+it.each([
+  'drop database app',
+  "do $$ begin execute format('create role %I', 'x'); end $$",
+  'select 1; /* ! */ ALTER SYSTEM reset all',
+  'do $$ begin if true then create user x; end if; end $$',
+])('forbids %s', (sql) => expect(analyzeStatement(sql).forbidden).toMatch(/^[A-Z]+ [A-Z]+$/))
 
 it('keeps a local timeout until the transaction ends, and resets one to its value at the login', () => {
   const timeouts = new SessionTimeouts()

@@ -46,6 +46,8 @@ const clockReads = new RegExp(
 const timeoutWrites = new RegExp(String.raw`(${start}(?:set(?:\s+(?:local|session))?|reset)\s+|\bset_config\s*\(\s*')(${names})\b`, 'gi')
 const forbiddenCommands =
   /(?:^|;|\$\w*\$|\b(?:begin|then|else|loop))\s*((?:create|alter|drop)\s+(?:role|user(?!\s+mapping)|group|tablespace|system|subscription)|(?:alter|drop)\s+database|prepare\s+transaction|reassign\s+owned|drop\s+owned)\b/i
+/** Matches the first string of an `EXECUTE` in a block, and captures its text. */
+const dynamicStatements = /\bexecute\s+(?:format\s*\(\s*)?'([\w\s]*)[^']*'/gi
 const timeoutValues = new RegExp(
   String.raw`\bset\s+(?:(local)\s+|session\s+)?(${names})\s*(?:=|to)\s*['"]?([\w. ]*)|\bset_config\s*\(\s*'(${names})'\s*,\s*['"]?([\w. ]*)[^,]*,\s*['"]?(\w+)|\b(?:reset|discard)\s+(all|${names})\b`,
   'gi',
@@ -68,7 +70,10 @@ export function analyzeStatement(sql: string): Statement {
     rewritten: createsDatabase
       ? 'do $$ begin end $$'
       : replaceClockKeywords(/_timeout/i.test(sql) ? sql.replace(timeoutWrites, '$1counterpoint.$2') : sql),
-    forbidden: forbiddenCommands.exec(code)?.[1]?.toUpperCase().replace(/\s+/, ' '),
+    forbidden: forbiddenCommands
+      .exec(sql.replace(dynamicStatements, ';$1;').replace(opaqueParts, ' '))?.[1]
+      ?.toUpperCase()
+      .replace(/\s+/, ' '),
     isControl: /^\s*(begin|commit|rollback)\b[^;]*;?\s*$/i.test(code),
     mayOpen: /\b(begin|start|copy)\b/i.test(code),
     fitsSavepoint: !/(^|;)\s*(savepoint|release|rollback|abort|commit|end|set|copy)\b/i.test(code),
