@@ -8,13 +8,16 @@ import { customSpecs } from './custom-histories.ts'
 import type { PassFigures } from './histories-peer.ts'
 
 const [family = '', file = '', passes] = process.argv.slice(2)
-const lines = readFileSync(file, 'utf8').trimEnd().split('\n')
+const histories = readFileSync(file, 'utf8')
+  .trimEnd()
+  .split('\n')
+  .map((line) => JSON.parse(line) as History)
+// The garbage from reading the file would otherwise be collected during the checks. A forced collection also discards optimized code, so
+// there is none between the passes.
 setFlagsFromString('--expose-gc')
+runInNewContext('gc')()
 let verdicts: string[] = []
 const seconds = Array.from({ length: Number(passes) }, () => {
-  const histories = lines.map((line) => JSON.parse(line) as History)
-  // The garbage from reading the file would otherwise be collected during the checks.
-  runInNewContext('gc')()
   const before = cpuUsage()
   verdicts = histories.map((history) => verify(history, customSpecs[family] as Spec).verdict)
   const { user, system } = cpuUsage(before)

@@ -62,6 +62,9 @@ function identifyGap({ name, cause }: Gap): string {
 
 /** Merges the caveats of several results, without duplicates. */
 export function mergeCaveats(results: readonly Caveats[]): MergedCaveats {
+  // Every check calls this several times, and most have no caveat.
+  if (!results.some(({ gaps, untested, warnings }) => gaps?.length || untested?.length || warnings?.length))
+    return { gaps: [], untested: [], warnings: [] }
   return {
     gaps: uniqBy(
       results.flatMap(({ gaps = [] }) => gaps),

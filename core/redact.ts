@@ -56,7 +56,8 @@ export function redactUrl(url: string): string {
  * they contain spaces or quotes, or if it has no scheme. A command line also loses the values of its secret assignments and flags.
  */
 export function redact(text: string, sources: readonly string[] = []): string {
-  return createRedactor(sources)(text)
+  // Listing the environment takes as long as a small check.
+  return text === '' ? text : createRedactor(sources)(text)
 }
 
 /**

@@ -26,10 +26,11 @@ const watchers = new WeakMap<Spec['operations'], FieldWatcher>()
 
 /** Returns the operation to pass to a custom specification. A proxy is much cheaper to create than a copy with getters. */
 export function watchFields(operation: Operation, { operations }: Spec): Operation {
-  return new Proxy(
-    operation,
-    getOrMake(watchers, operations, () => new FieldWatcher()),
-  )
+  return new Proxy(operation, getOrMake(watchers, operations, createWatcher))
+}
+
+function createWatcher(): FieldWatcher {
+  return new FieldWatcher()
 }
 
 /** Whether the specification has been seen to read the key of an operation. */

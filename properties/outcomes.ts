@@ -22,11 +22,13 @@ export function validateOutcomes(result: unknown, f: string, spec: Spec): readon
   return outcomes as readonly Outcome[]
 }
 
-/** Whether an outcome has only a state, a result or both. This test runs for every step of a search. */
-function isUsualOutcome(outcome: unknown): boolean {
+/** Whether a value is an outcome with only a state, a result and the completion `fail`. This test runs for every step of a search. */
+export function isUsualOutcome(outcome: unknown): outcome is Outcome {
   if ((outcome as object | null | undefined)?.constructor !== Object) return false
-  for (const field in outcome as Outcome)
-    if ((field !== 'state' && field !== 'returns') || (outcome as Outcome)[field] === undefined) return false
+  for (const field in outcome as Outcome) {
+    const value = (outcome as Outcome)[field as keyof Outcome]
+    if (field === 'state' || field === 'returns' ? value === undefined : field !== 'completes' || value !== 'fail') return false
+  }
   return true
 }
 

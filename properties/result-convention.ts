@@ -16,7 +16,8 @@ import type { Operation, Spec } from './spec.ts'
 export function classifyResult(invocation: HistoryEvent, completion: HistoryEvent | null, spec: Spec): 'real' | 'echo' | null {
   const isResult = spec.signatures?.[invocation.f]?.returns?.isResult
   if (isResult === undefined || completion?.type !== 'ok') return null
-  const [input, output] = [(invocation.value ?? null) as Value, (completion.value ?? null) as Value]
+  const input = (invocation.value ?? null) as Value
+  const output = (completion.value ?? null) as Value
   // Without `results`, the completion of an operation invoked with null may name its argument.
   if (input === null) return isResult(output) && spec.results?.has(invocation.f) ? 'real' : null
   if (!equal(input, output)) return isResult(output) ? 'real' : null

@@ -13,9 +13,18 @@
 import type { Budget } from '../../core/budget.ts'
 import { keyOf, type Value } from '../../core/value.ts'
 import { watchFields } from '../operation-fields.ts'
-import type { Operation, Outcome, Spec } from '../spec.ts'
+import type { Apply, Operation, Outcome, Spec } from '../spec.ts'
 import { isCustomSpec } from '../specs/index.ts'
-import { acceptsOutcome, describeRefusal, estimateBytes, impurityError, isObserving, listOutcomes, observerError } from './machine.ts'
+import {
+  acceptsOutcome,
+  callSpec,
+  describeRefusal,
+  estimateBytes,
+  impurityError,
+  isObserving,
+  listOutcomes,
+  observerError,
+} from './machine.ts'
 import { areEqual, freezeState, hashValue, mixHash, requirePlainData } from './plain-values.ts'
 import { type FoundLinearization, justInTimeName, maxRefusingStates, type Refutation } from './result.ts'
 
@@ -50,14 +59,20 @@ const waiting = 0
 const satisfied = 1
 const placed = 2
 
+/** What the operations of one name share. */
+interface OperationKind {
+  readonly apply: Apply | undefined
+  /** Whether one of them has left a state unchanged. Only then are the others tested for that. */
+  mayBeIdle: boolean
+}
+
 /** An operation, with its part of the search's state. */
 interface Entry {
   readonly operation: Operation
   /** The operation as the specification receives it. */
   readonly argument: Operation
   readonly isObserver: boolean
-  /** Shared by the operations of one name. Only once one of them has left a state unchanged are the others tested for that. */
-  readonly kind: { mayBeIdle: boolean }
+  readonly kind: OperationKind
   /** The index of the first return after the operation's call, and that of its own return, which is -1 if it crashed. */
   readonly from: number
   to: number
@@ -122,6 +137,7 @@ export class FirstSearch {
   readonly #completed: Entry[] = []
   readonly #returns: Entry[] = []
   readonly #crashed: Entry[] = []
+  readonly #kinds = new Map<string, OperationKind>()
 
   /** The index of the next return, the number of completed operations called before it, and those of them that have not returned. */
   #at = 0
@@ -143,9 +159,11 @@ export class FirstSearch {
   /** Whether the current configuration is new, as opposed to a dead end from which the search is backtracking. */
   #hasAdvanced = true
 
-  /** The furthest return that has been reached, some of the states there, and the first trail that reached it. */
+  /** The furthest return that has been reached, the first frame there, and some other states there. */
   #furthest = -1
-  #lastStates: Value[] = []
+  #furthestFrame: Frame | null = null
+  #otherStates: Value[] = []
+  /** The trail of `#furthestFrame`. It is copied only when that frame is popped. */
   readonly #longest: Entry[] = []
   /** The length of the common prefix of `#trail` and `#longest`. */
   #commonPrefix = 0
@@ -211,48 +229,54 @@ export class FirstSearch {
   }
 
   #createEntries(): void {
-    const [operations, spec, returns] = [this.#operations, this.#spec, this.#returns]
-    const kinds = new Map<string, Entry['kind']>()
+    const operations = this.#operations
+    const returns = this.#returns
     /** The completed operations that have not returned yet, by descending return. */
     const open: Entry[] = []
-    for (let i = 0; i < operations.length; i++) {
-      const operation = operations[i] as Operation
-      const { f, key, input, output = null } = operation
-      requirePlainData(input)
-      requirePlainData(output)
-      const isCrashed = operation.return === Number.POSITIVE_INFINITY
-      const kind = kinds.get(f) ?? { mayBeIdle: false }
-      kinds.set(f, kind)
-      const entry: Entry = {
-        operation,
-        // The search merges only crashed operations, so the fields that the others use matter only if they include the key.
-        argument: this.#isCustom && (isCrashed || key !== undefined) ? watchFields(operation, spec) : operation,
-        isObserver: isObserving(operation, spec),
-        kind,
-        from: returns.length,
-        to: -1,
-        status: waiting,
-        formerStatus: waiting,
-        testedIn: -1,
-        crashedCalls: 0,
-        hasDeadEnds: false,
-        olderTwin: null,
-        newerTwin: null,
-        use: null,
-      }
-      if (!isCrashed) {
-        this.#completed.push(entry)
-        let at = open.length
-        for (; at > 0 && (open[at - 1] as Entry).operation.return < operation.return; at--) open[at] = open[at - 1] as Entry
-        open[at] = entry
-      } else if (!entry.isObserver) this.#crashed.push(entry)
-      const nextCall = i + 1 < operations.length ? (operations[i + 1] as Operation).call : Number.POSITIVE_INFINITY
-      while (open.length > 0 && (open[open.length - 1] as Entry).operation.return < nextCall) {
+    for (let i = 0; i <= operations.length; i++) {
+      const operation = i < operations.length ? (operations[i] as Operation) : null
+      while (open.length > 0 && (operation === null || (open[open.length - 1] as Entry).operation.return < operation.call)) {
         const returning = open.pop() as Entry
         returning.to = returns.push(returning) - 1
         returning.crashedCalls = this.#crashed.length
       }
+      if (operation !== null) this.#addEntry(operation, open)
     }
+  }
+
+  #addEntry(operation: Operation, open: Entry[]): void {
+    requirePlainData(operation.input)
+    requirePlainData(operation.output ?? null)
+    const isCrashed = operation.return === Number.POSITIVE_INFINITY
+    const entry: Entry = {
+      operation,
+      // The search merges only crashed operations, so the fields that the others use matter only if they include the key.
+      argument: this.#isCustom && (isCrashed || operation.key !== undefined) ? watchFields(operation, this.#spec) : operation,
+      isObserver: isObserving(operation, this.#spec),
+      kind: this.#kinds.get(operation.f) ?? this.#addKind(operation.f),
+      from: this.#returns.length,
+      to: -1,
+      status: waiting,
+      formerStatus: waiting,
+      testedIn: -1,
+      crashedCalls: 0,
+      hasDeadEnds: false,
+      olderTwin: null,
+      newerTwin: null,
+      use: null,
+    }
+    if (!isCrashed) {
+      this.#completed.push(entry)
+      let at = open.length
+      for (; at > 0 && (open[at - 1] as Entry).operation.return < operation.return; at--) open[at] = open[at - 1] as Entry
+      open[at] = entry
+    } else if (!entry.isObserver) this.#crashed.push(entry)
+  }
+
+  #addKind(f: string): OperationKind {
+    const kind = { apply: this.#spec.operations[f], mayBeIdle: false }
+    this.#kinds.set(f, kind)
+    return kind
   }
 
   #linkTwins(): void {
@@ -304,21 +328,29 @@ export class FirstSearch {
   #pushFrame(): void {
     const at = this.#at
     const frames = this.#frames
-    frames.push({ at, trailLength: this.#trail.length, state: this.#state, tried: -1, entry: null, outcome: 0, hasMoreOutcomes: false })
-    const old = frames.length - recentFrames
+    const state = this.#state
+    const frame: Frame = { at, trailLength: this.#trail.length, state, tried: -1, entry: null, outcome: 0, hasMoreOutcomes: false }
+    const old = frames.push(frame) - recentFrames
     if (this.#stateBytes >= minEvictedBytes && old > 0 && old % framesPerCheckpoint !== 0) (frames[old] as Frame).state = undefined
     if (at > this.#furthest) {
       this.#earn(at - this.#furthest)
       this.#furthest = at
       this.#earliest = at
-      this.#lastStates = [this.#state]
-      const longest = this.#longest
-      for (let i = this.#commonPrefix; i < this.#trail.length; i++) longest[i] = this.#trail[i] as Entry
-      this.#commonPrefix = this.#trail.length
-      if (longest.length > this.#commonPrefix) longest.length = this.#commonPrefix
-    } else if (at === this.#furthest && this.#lastStates.length < maxRefusingStates) {
-      if (!this.#lastStates.some((state) => areEqual(state, this.#state))) this.#lastStates.push(this.#state)
-    }
+      this.#furthestFrame = frame
+      if (this.#otherStates.length > 0) this.#otherStates = []
+    } else if (at === this.#furthest) this.#addOtherState(state)
+  }
+
+  #addOtherState(state: Value): void {
+    const others = this.#otherStates
+    if (others.length < maxRefusingStates && !others.some((other) => areEqual(other, state))) others.push(state)
+  }
+
+  #saveLongest(): void {
+    const trail = this.#trail
+    for (let i = this.#commonPrefix; i < trail.length; i++) this.#longest[i] = trail[i] as Entry
+    if (this.#longest.length > trail.length) this.#longest.length = trail.length
+    this.#commonPrefix = trail.length
   }
 
   #earn(returns: number): void {
@@ -328,8 +360,9 @@ export class FirstSearch {
   /** Takes the next choice of the newest frame. If it has none, pops it and returns false. */
   #advance(): boolean {
     const frame = this.#frames[this.#frames.length - 1] as Frame
-    if (frame.tried >= 0) this.#restore(frame)
-    if (frame.tried < 0) {
+    const isNew = frame.tried < 0
+    if (!isNew) this.#restore(frame)
+    else {
       frame.tried = 0
       if ((this.#returns[frame.at] as Entry).status === satisfied) {
         this.#passReturn()
@@ -338,8 +371,9 @@ export class FirstSearch {
     }
     for (let entry = frame.hasMoreOutcomes ? frame.entry : this.#nextCandidate(frame); entry !== null; entry = this.#nextCandidate(frame))
       if (this.#tryOperation(entry, frame)) return true
-    this.#addDeadEnd()
-    this.#frames.pop()
+    // A configuration without successors is refuted again as quickly as it would be looked up.
+    if (!isNew || frame.tried > this.#pending.length + recentCrashes) this.#addDeadEnd()
+    if (this.#frames.pop() === this.#furthestFrame) this.#saveLongest()
     return false
   }
 
@@ -427,10 +461,12 @@ export class FirstSearch {
     const state = this.#state
     this.#steps++
     this.#credit -= this.#stepCost
-    const outcomes = listOutcomes(state, operation, this.#spec, entry.argument)
-    if (typeof outcomes === 'string') return false
-    for (let i = frame === null || frame.entry !== entry ? 0 : frame.outcome + 1; i < outcomes.length; i++) {
-      const outcome = outcomes[i] as Outcome
+    const result = callSpec(entry.kind.apply, state, operation, this.#spec, entry.argument)
+    if (typeof result === 'string') return false
+    const outcomes = Array.isArray(result) ? result : null
+    const count = outcomes === null ? 1 : outcomes.length
+    for (let i = frame === null || frame.entry !== entry ? 0 : frame.outcome + 1; i < count; i++) {
+      const outcome = (outcomes === null ? result : outcomes[i]) as Outcome
       if (!acceptsOutcome(outcome, operation, this.#spec)) continue
       const { state: next = state } = outcome
       const isIdle = next === state || ((frame === null || entry.to < 0) && areEqual(next, state))
@@ -451,7 +487,7 @@ export class FirstSearch {
       }
       frame.entry = entry
       frame.outcome = i
-      frame.hasMoreOutcomes = i + 1 < outcomes.length
+      frame.hasMoreOutcomes = i + 1 < count
       entry.formerStatus = entry.status
       entry.status = placed
       this.#trail.push(entry)
@@ -529,6 +565,8 @@ export class FirstSearch {
 
   #refute(): Refutation {
     const failing = (this.#returns[this.#furthest] as Entry).operation
+    const first = this.#furthestFrame?.state as Value
+    const states = [first, ...this.#otherStates.filter((state) => !areEqual(state, first))].slice(0, maxRefusingStates)
     const policy = this.#policies[0] as CrashedPolicy
     const [operations, spec, initial] = [this.#operations, this.#spec, this.#initial]
     return {
@@ -536,7 +574,7 @@ export class FirstSearch {
       algorithm: justInTimeName,
       failing,
       longest: listOrder(this.#longest),
-      states: this.#lastStates.map((state) => describeRefusal(state, failing, spec)),
+      states: states.map((state) => describeRefusal(state, failing, spec)),
       statesAt: (positions, budget) => new FirstSearch(operations, spec, initial, budget, [policy]).#collectStates(positions),
     }
   }
@@ -576,5 +614,7 @@ function areAllUsed(list: UsedList | null): boolean {
 /** Returns the operations of a trail in order, each at its last occurrence. It overwrites `testedIn`, so the search must have ended. */
 function listOrder(trail: readonly Entry[]): Operation[] {
   for (let i = 0; i < trail.length; i++) (trail[i] as Entry).testedIn = i
-  return trail.filter((entry, i) => entry.testedIn === i).map((entry) => entry.operation)
+  const order: Operation[] = []
+  for (let i = 0; i < trail.length; i++) if ((trail[i] as Entry).testedIn === i) order.push((trail[i] as Entry).operation)
+  return order
 }

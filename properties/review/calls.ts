@@ -18,35 +18,38 @@ export function reviewAnswers(calls: number, answered: number): Caveats {
   return { gaps: [createGap('mostly-unanswered', { cause: `Only ${formatCount(answered)} of ${plural(calls, 'call')} got an answer.` })] }
 }
 
+/** The numbers of the calls of one operation, and of their answers. */
+export interface CallCounts {
+  readonly f: string
+  calls: number
+  answers: number
+}
+
 /** Counts the answers of a history whose events arrive in order. */
 export class AnswerTally {
-  readonly #operations = new Map<string, { calls: number; answers: number }>()
   /** The number of calls that began after the latest answer. */
   #outageCalls = 0
   #firstCallNs: number | undefined
   #lastCallNs = 0
   #lastAnswerNs = 0
 
-  addCall(f: string, timeNs = 0): void {
-    const counts = this.#operations.get(f)
-    if (counts === undefined) this.#operations.set(f, { calls: 1, answers: 0 })
-    else counts.calls++
+  addCall(counts: CallCounts, timeNs = 0): void {
+    counts.calls++
     this.#outageCalls++
     this.#firstCallNs ??= timeNs
     this.#lastCallNs = timeNs
   }
 
-  addAnswer(f: string, timeNs = 0): void {
-    const counts = this.#operations.get(f)
-    if (counts !== undefined) counts.answers++
+  addAnswer(counts: CallCounts, timeNs = 0): void {
+    counts.answers++
     this.#outageCalls = 0
     this.#lastAnswerNs = timeNs
   }
 
-  review(): Caveats {
+  review(operations: Iterable<CallCounts>): Caveats {
     let [allCalls, allAnswers] = [0, 0]
     const gaps: Gap[] = []
-    for (const [f, { calls, answers }] of this.#operations) {
+    for (const { f, calls, answers } of operations) {
       allCalls += calls
       allAnswers += answers
       if (answers === 0 && calls >= manyCalls / 2)

@@ -16,14 +16,16 @@ import type { Spec } from '../spec.ts'
 import { isCustomSpec } from '../specs/index.ts'
 import { keyValue } from '../specs/key-value.ts'
 import { resolveLockExpiry } from '../specs/lock.ts'
-import { AnswerTally, manyCalls } from './calls.ts'
+import { AnswerTally, type CallCounts, manyCalls } from './calls.ts'
 import { ConflictStatuses } from './conflict-statuses.ts'
 import { withDeletedAsInitial } from './deleted-as-initial.ts'
 import { UpdateResults } from './update-results.ts'
 
 /** The calls of one operation. */
-interface OperationCalls {
-  readonly f: string
+interface OperationCalls extends CallCounts {
+  readonly isObserver: boolean
+  /** Whether the specification declares the shapes of the operation. Only then can its result be a refusal, an echo or unchecked. */
+  readonly hasSignature: boolean
   /** Whether some call has completed with an outcome that the check uses. */
   hasResult: boolean
 }
@@ -83,22 +85,28 @@ export class HistorySurvey implements PairingListener {
   }
 
   addInvocation({ f, value = null, time }: HistoryEvent): void {
-    this.#answers.addCall(f, time)
-    if (!this.calls.has(f)) this.calls.set(f, { f, hasResult: false })
+    this.#answers.addCall(this.calls.get(f) ?? this.#addOperation(f), time)
     if (storesEmptyText(f, value as Value)) this.#storesEmptyText = true
+  }
+
+  #addOperation(f: string): OperationCalls {
+    const { observers, signatures } = this.#spec
+    const calls = { f, calls: 0, answers: 0, isObserver: observers.has(f), hasSignature: signatures?.[f] !== undefined, hasResult: false }
+    this.calls.set(f, calls)
+    return calls
   }
 
   addCompletion(invocation: HistoryEvent, event: HistoryEvent): void {
     const { type, f, value = null } = event
+    const calls = this.calls.get(invocation.f) as OperationCalls
+    const { isObserver } = calls
     const hasFailed = type === 'fail' || isRefusal(invocation, event, this.#spec)
     if (hasFailed && !isWithoutEffect(f, event, { fail: 'observed' })) this.#failed.add(f)
     this.conflictStatuses.add(invocation, event, this.#spec)
-    const isObserver = this.#spec.observers.has(invocation.f)
     const isMiss = isObserver && value === null && this.#spec.allowsMisses
     if (isObserver && type === 'ok' && value === null && this.reading.nil === 'unknown' && event.observed !== true) this.unknownReads++
-    else if (hasFailed ? !isObserver && !isWithoutEffect(f, event, this.reading) : type === 'ok' && !isMiss)
-      (this.calls.get(invocation.f) as OperationCalls).hasResult = true
-    if (type === 'ok' || (type === 'fail' && this.#isAnswer(event, isObserver))) this.#answers.addAnswer(invocation.f, event.time)
+    else if (hasFailed ? !isObserver && !isWithoutEffect(f, event, this.reading) : type === 'ok' && !isMiss) calls.hasResult = true
+    if (type === 'ok' || (type === 'fail' && this.#isAnswer(event, isObserver))) this.#answers.addAnswer(calls, event.time)
     if (type !== 'ok') return
     this.#addKeyUse(invocation, isObserver)
     if (isObserver) {
@@ -108,6 +116,7 @@ export class HistorySurvey implements PairingListener {
     }
     const { value: input = null } = invocation
     this.hasAcknowledgedUpdate ||= value === false ? input === false : value !== null || input !== null || !returnsValue(this.#spec, f)
+    if (!calls.hasSignature) return
     const kind = classifyResult(invocation, event, this.#spec)
     if (kind === 'real') this.hasRealResults = true
     else if (kind === 'echo') this.echoing.add(invocation.f)
@@ -126,7 +135,8 @@ export class HistorySurvey implements PairingListener {
   #addKeyUse({ key = null }: HistoryEvent, isRead: boolean): void {
     if (this.#keyUses === null) return
     const { reads, updates } = this.#keyUses
-    const [own, other] = isRead ? [reads, updates] : [updates, reads]
+    const own = isRead ? reads : updates
+    const other = isRead ? updates : reads
     const name = keyOf(key)
     own.keys.add(name)
     own.count++
@@ -135,6 +145,7 @@ export class HistorySurvey implements PairingListener {
 
   /** Returns the caveats about calls that got no answer, and about reads that could not have seen an update. */
   reviewCalls(): Caveats {
+    const answers = this.#answers.review(this.calls.values())
     const { reads, updates } = this.#keyUses ?? {}
     const isBlind =
       !isCustomSpec(this.#spec) && !this.updateResults.hasResults && [...this.calls.keys()].every((f) => f === 'write' || f === 'put')
@@ -144,13 +155,13 @@ export class HistorySurvey implements PairingListener {
       updates.count < manyCalls ||
       (reads.count < manyCalls && !(isBlind && this.#spec.access))
     )
-      return this.#answers.review()
+      return answers
     const [[read], [updated]] = [reads.keys, updates.keys]
     const cause =
       read === undefined
         ? 'The history only writes.'
         : `No key is both read and updated. The first read is of ${read}, and the first update of ${updated}.`
-    return mergeCaveats([this.#answers.review(), { gaps: [createGap('unread-updates', { cause })] }])
+    return mergeCaveats([answers, { gaps: [createGap('unread-updates', { cause })] }])
   }
 
   /**

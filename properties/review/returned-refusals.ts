@@ -2,7 +2,7 @@
 
 import { withTimeLeft } from '../../core/history-options.ts'
 import { isRefusalValue } from '../../core/refusal.ts'
-import { showValue } from '../../core/value.ts'
+import { isList, showValue } from '../../core/value.ts'
 import { checkLevel } from '../check-level.ts'
 import type { ConsistencyResult } from '../decision.ts'
 import { acknowledgement, deleteResult } from '../signature.ts'
@@ -30,7 +30,8 @@ export function explainReturnedRefusals(
 ): Revision {
   if (verdict !== 'violated' || !operations.some(({ output }) => isRefusalValue(output))) return undefined
   // If the stored data looks like refusals, a result says nothing about the outcome of its call.
-  if (isRefusalValue(spec.initial) || operations.some(({ input }) => [input].flat().some(isRefusalValue))) return undefined
+  if (isRefusalValue(spec.initial) || operations.some(({ input }) => (isList(input) ? input.some(isRefusalValue) : isRefusalValue(input))))
+    return undefined
   const refused = new Set(operations.filter((operation) => isRefusalValue(operation.output) && !prescribesResult(spec, operation)))
   const [first] = refused
   if (first === undefined) return undefined

@@ -28,14 +28,19 @@ export function applyRules<Result, Context>(
   context: Context,
 ): Review<Result> {
   const revisions: NonNullable<Revision<Result>>[] = []
+  const closed: string[] = []
+  const standalone: Caveats[] = []
   let result = first
   for (const rule of rules) {
     const revision = rule(result, context)
-    if (revision !== undefined) revisions.push(revision)
-    result = revision?.result ?? result
+    if (revision === undefined) continue
+    revisions.push(revision)
+    if (revision.closed !== undefined) closed.push(...revision.closed)
+    if (revision.standalone !== undefined) standalone.push(revision.standalone)
+    result = revision.result ?? result
   }
-  const caveats = Object.assign(mergeCaveats(revisions), { closed: revisions.flatMap(({ closed = [] }) => closed) })
-  return { result, caveats, standalone: revisions.flatMap(({ standalone }) => standalone ?? []) }
+  const { gaps, untested, warnings } = mergeCaveats(revisions)
+  return { result, caveats: { gaps, untested, warnings, closed }, standalone }
 }
 
 /**
