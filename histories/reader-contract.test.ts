@@ -510,6 +510,13 @@ describe('the first hint for a table', () => {
     expect(verdictOf(csv('op,value', ...rows))).toBe(verdict)
   })
 
+  it.each(['increment', 'INCRBY'])('must say whether the values of %s are totals, if a counter that overwrites would pass', (f) => {
+    const text = csv('op,value', `${f},1`, `${f},2`, `${f},3`, 'get,3')
+    expect(verdictOf(text)).toContain('add --map value=value for amounts, or --map output=value for totals')
+    expect(verdictOf(text, undefined, { map: { value: 'value' } })).toBe('violated')
+    expect(verdictOf(text, undefined, { map: { output: 'value' } })).toBe('holds')
+  })
+
   it('is not needed for conditional insertions and removals', () => {
     const rows = ['putIfAbsent,x,a,true', 'putIfAbsent,x,b,false', 'getAndDelete,x,a,true']
     expect(verdictOf(csv('op,key,value,ok', ...rows))).toBe('holds')

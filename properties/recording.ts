@@ -1,4 +1,4 @@
-/** The facts that a recorder attaches to its history: its faults and its clock. */
+/** The facts that a recorder attaches to its history, such as its faults and its clock, and the way back to a history from its table. */
 import type { EventList, HistoryEvent } from './history.ts'
 
 /** An action of a fault injector, such as a kill or a restart. Its `index` is that of the next event of a client. */
@@ -32,4 +32,15 @@ export function attachRecording<Events extends EventList>(events: Events, record
  */
 export function getRecording(events: EventList): Recording | undefined {
   return (events as { readonly [recordingKey]?: Recording })[recordingKey]
+}
+
+const sourceKey = Symbol.for('counterpoint.source')
+
+/** Links transactions to the events from which they were made, if those are a list. */
+export function attachSource<Derived extends object>(derived: Derived, events: Iterable<HistoryEvent> | EventList | undefined): Derived {
+  return Array.isArray(events) ? Object.defineProperty(derived, sourceKey, { value: events }) : derived
+}
+
+export function getSource(derived: object): EventList | undefined {
+  return (derived as { readonly [sourceKey]?: EventList })[sourceKey]
 }

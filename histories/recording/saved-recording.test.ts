@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest'
-import { casRegister, register, verify } from '../../properties/index.ts'
+import { casRegister, type IsolationOptions, register, tableOf, transactionsOf, verify, verifyIsolation } from '../../properties/index.ts'
 import { showConsistency } from '../drawing/show-history.ts'
 import { readHistoryFile } from '../reading/read.ts'
 import { checkRecordedConsistency } from '../verdicts/consistency.ts'
@@ -11,7 +11,7 @@ import { type FileVerdict, verifyFile } from '../verdicts/verify-file.ts'
 import { verifyTransactionsFile } from '../verdicts/verify-transactions.ts'
 import { verifyWorkloadFile } from '../verdicts/verify-workload.ts'
 import { type Recorder, recorder } from './recorder.ts'
-import { transactionRecorder } from './transaction-recorder.ts'
+import { type TransactionRecorder, transactionRecorder } from './transaction-recorder.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -161,6 +161,31 @@ describe.each(['jepsen-edn', 'jepsen-json', 'counterpoint'] as const)('a recordi
     await record.client().call('read', null, () => 1)
     for (let i = 0; i < 3; i++) void record.client().call('read', null, () => new Promise(ignore))
     expect(summarize(verifyFile(save(record)))).toEqual(['unknown', 'mostly-unanswered'])
+  })
+})
+
+describe('verifyIsolation on the table of a recorder', () => {
+  const check = ({ history }: TransactionRecorder, options: IsolationOptions = {}): ReturnType<typeof verifyIsolation> =>
+    verifyIsolation(tableOf(transactionsOf(history)), { levels: ['serializable'], ...options })
+
+  it('orders the writes by its clock, unless versions is any', async () => {
+    const record = transactionRecorder()
+    await record.run(0, (t) => t.write('x', 1))
+    await record.run(1, (t) => [t.write('x', 2), t.write('y', 2)])
+    await record.run(2, (t) => [t.read('x', 1), t.read('y', 2)])
+    expect(check(record).levels).toMatchObject([{ verdict: 'violated' }])
+    expect(check(record, { versions: 'any' }).levels).toMatchObject([{ verdict: 'holds' }])
+  })
+
+  it('sees pending transactions and errors', async () => {
+    const record = transactionRecorder()
+    await record.run(0, (t) => t.write('x', 1))
+    await record.run(0, (t) => t.read('x', 1))
+    await record.run(0, () => Promise.reject(new Error('closed'))).catch(ignore)
+    for (let i = 1; i < 5; i++) void record.run(i, () => new Promise(ignore))
+    expect(check(record).gaps).toMatchObject([
+      { name: 'mostly-unanswered', cause: expect.stringMatching(/4 pending calls.*Error: closed/) },
+    ])
   })
 })
 

@@ -6,25 +6,24 @@ import { type OptionRules, validateOptions } from '../../core/options.ts'
 import type { History, IsolationLevel, Value } from '../../properties/index.ts'
 import { tableOf } from '../../properties/isolation/table/table-builder.ts'
 import { transactionsOf } from '../../properties/isolation/table/transactions-of.ts'
+import { type IsolationOptions, isolationOptionNames } from '../../properties/isolation/verify-isolation.ts'
 import { getRecording } from '../../properties/recording.ts'
 import { listCaveats } from '../../properties/review/rule.ts'
 import { showIsolation } from '../drawing/show-isolation.ts'
 import type { SavedCheck } from '../formats/file-header.ts'
 import { saveAndDescribe } from '../recording/save-history.ts'
 import { historyOf, type RecordingVerdict } from './consistency.ts'
-import { reviewUserTransactions, type UserIsolationOptions, userIsolationOptionNames } from './review-isolation.ts'
+import { reviewUserTransactions } from './review-isolation.ts'
 
 /** The options of the assertions about isolation levels. */
-export interface IsolationMatcherOptions
-  extends Omit<UserIsolationOptions, 'levels' | 'anomalies'>,
-    Pick<SharedCheckOptions, 'failOnWarning'> {
+export interface IsolationMatcherOptions extends Omit<IsolationOptions, 'levels' | 'anomalies'>, Pick<SharedCheckOptions, 'failOnWarning'> {
   /** The initial value of registers, in addition to null. */
   readonly initial?: Value
   /** A path to which the history is saved if the test fails: as Jepsen's EDN if it ends in `.edn`, otherwise in Counterpoint's format. */
   readonly save?: string
 }
 
-const { levels: _, anomalies: __, ...verifyOptions } = userIsolationOptionNames
+const { levels: _, anomalies: __, ...verifyOptions } = isolationOptionNames
 const optionNames: OptionRules<IsolationMatcherOptions> = { ...verifyOptions, initial: true, save: true, failOnWarning: true }
 
 /**

@@ -5,11 +5,12 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { showIsolation, tableOf, verifyFile } from '../../api/histories.ts'
 import { simulateTransfers } from '../../properties/isolation/testing/transfers.ts'
 import { parseTransactions } from '../../properties/isolation/testing/written-transactions.ts'
-import { reviewUserTransactions, type UserIsolationOptions } from './review-isolation.ts'
+import type { IsolationOptions } from '../../properties/isolation/verify-isolation.ts'
+import { reviewUserTransactions } from './review-isolation.ts'
 
 const ofFile = { initial: undefined, hasOneClock: false }
 
-function check(lines: readonly string[], options: UserIsolationOptions = {}, source = ofFile) {
+function check(lines: readonly string[], options: IsolationOptions = {}, source = ofFile) {
   const table = tableOf(parseTransactions(lines.join('\n')))
   const { result, caveats } = reviewUserTransactions(table, { levels: ['serializable'], ...options }, source)
   const text = showIsolation(result, { model: 'rw-register', width: 1000 })

@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest'
+import type { Value } from '../../core/value.ts'
 import type { HistoryEvent } from '../history.ts'
+import { defineSpec, type Spec } from '../spec.ts'
 import { keyValue } from '../specs/index.ts'
 import { verify } from '../verify.ts'
 import { history } from './history.ts'
@@ -28,5 +30,34 @@ describe('the history monitor for a key-value that starts as ""', () => {
     const last = events.reduce((value, event) => applyEvent(monitor.events, value, event), monitor.initial)
     expect(monitor.queries.linearizable(last) === true ? 'holds' : 'violated').toBe(verdict)
     expect(verify(events, keyValue, { initial: '' }).verdict).toBe(verdict)
+  })
+})
+
+describe('the history monitor for a specification that reads other fields of its operations', () => {
+  /** Returns the answer after process 7 has stamped the state with a field, and a read has returned 7. */
+  function checkStamp(field: 'process' | 'callTime', ending: 'ok' | 'info', perProcess = false): unknown {
+    const spec: Spec = defineSpec<Value>({
+      name: 'stamp',
+      initial: null,
+      operations: { stamp: (_state, _input, operation) => ({ state: operation[field] ?? null }), read: (state) => ({ returns: state }) },
+      observers: ['read'],
+      perProcess,
+    })
+    const { initial, events, queries } = history(spec)
+    const stamped = events[ending](events.invoke(initial, 7, 'stamp'), 7)
+    return queries.linearizable(events.ok(events.invoke(stamped, 1, 'read'), 1, 7))
+  }
+
+  it('needs no flag for the process of a call that returns', () => {
+    expect(checkStamp('process', 'ok')).toBe(true)
+  })
+
+  it('asks for perProcess once a call crashes', () => {
+    expect(() => checkStamp('process', 'info')).toThrow('stamp: stamp reads the process of a call that crashed; add "perProcess: true"')
+    expect(checkStamp('process', 'info', true)).toBe(true)
+  })
+
+  it('refuses times', () => {
+    expect(() => checkStamp('callTime', 'ok')).toThrow('stamp uses the timestamps of operations, which models do not have')
   })
 })

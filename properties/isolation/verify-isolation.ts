@@ -15,6 +15,7 @@ import { HistoryError } from '../../core/history-error.ts'
 import { badHistoryOption, type LimitOptions, limitOptionRules, resolveLimits, withTimeLeft } from '../../core/history-options.ts'
 import { suggest } from '../../core/names.ts'
 import { type OptionRules, validateOptions } from '../../core/options.ts'
+import { getRecording, getSource } from '../recording.ts'
 import { limitRecheck } from '../review/recheck.ts'
 import { listCaveats, type Review } from '../review/rule.ts'
 import { applyIsolationGaps, reviewTransactions, type TransactionContext } from '../review/transactions.ts'
@@ -32,12 +33,12 @@ import { checkScans } from './predicates/check-scans.ts'
 import { refineCycleNames } from './predicates/phantom-cycles.ts'
 import type { IsolationResult, LevelReason, LevelResult } from './result.ts'
 import { findExistingRow, withEarlierVersions, withExistingRows } from './table/existing-rows.ts'
-import { aborted, committed, type TransactionTable } from './table/transaction-table.ts'
+import { aborted, committed, type TransactionTable, writeStep } from './table/transaction-table.ts'
 import { vacuityReason } from './vacuity.ts'
 import { decideWeak, type WeakBase, weakBases } from './weak-levels/weak-levels.ts'
 
 /** The options of `verifyIsolation`: the levels to check, how to infer dependencies, and the limits. */
-export interface IsolationOptions extends Omit<InferOptions, 'fracturedReads'>, LimitOptions, AcceptOptions {
+export interface IsolationOptions extends Omit<InferOptions, 'fracturedReads' | 'versions'>, LimitOptions, AcceptOptions {
   /** The levels to check, which share the time and memory limits. Defaults to `strict-serializable`, or without times to `serializable`. */
   readonly levels?: readonly IsolationLevel[]
   /**
@@ -46,7 +47,20 @@ export interface IsolationOptions extends Omit<InferOptions, 'fracturedReads'>, 
   readonly anomalies?: boolean
   /** Called periodically with a progress message, such as `serializable: 2 of 12 levels are checked`. */
   readonly onStage?: (stage: string) => void
+  /**
+   * What to assume about the order of each register's writes. Lists are unaffected. The default is `real-time` for the history of a
+   * `transactionRecorder` and its saved files, and otherwise `any`.
+   * - `any`: nothing.
+   * - `real-time`: a write is older than another if it was committed, or read, before the other began. Reads may be stale.
+   * - `sequential`, `linearizable`: each register on its own has that level, like Elle's `sequential-keys?` and `linearizable-keys?`.
+   *
+   * Without times, `real-time` and `linearizable` order only the versions that one transaction accesses.
+   */
+  readonly versions?: NonNullable<InferOptions['versions']> | 'any'
 }
+
+/** The options after `resolveVersions`. */
+export type DecisionOptions = Omit<IsolationOptions, 'versions'> & Pick<InferOptions, 'versions'>
 
 export const isolationOptionNames: OptionRules<IsolationOptions> = {
   levels: true,
@@ -55,7 +69,7 @@ export const isolationOptionNames: OptionRules<IsolationOptions> = {
   onStage: true,
   accept: acceptRule,
   neverWritten: ['violation', 'ignored'],
-  versions: ['sequential', 'real-time', 'linearizable'],
+  versions: ['any', 'sequential', 'real-time', 'linearizable'],
 }
 
 /**
@@ -69,21 +83,38 @@ export const isolationOptionNames: OptionRules<IsolationOptions> = {
  * for (const { level, verdict } of levels) console.log(level, verdict)
  */
 export function verifyIsolation(table: TransactionTable, options: IsolationOptions = {}): IsolationResult & MergedCaveats {
-  const review = reviewIsolation(table, options)
-  const caveats = acceptGaps(listCaveats(review), options.accept, review.result.weakest.length === 0)
+  validateOptions('verifyIsolation', options, isolationOptionNames, badHistoryOption)
+  const events = getSource(table) ?? []
+  const review = reviewIsolation(table, options, getRecording(events) !== undefined)
+  const caveats = acceptGaps(listCaveats(review, events), options.accept, review.result.weakest.length === 0)
   return Object.assign(applyIsolationGaps(review.result, caveats), caveats)
 }
 
 /** Like `verifyIsolation`, but leaves the gaps to the caller. */
-export function reviewIsolation(table: TransactionTable, options: IsolationOptions): Review<IsolationResult> {
+export function reviewIsolation(table: TransactionTable, given: IsolationOptions, hasOneClock = false): Review<IsolationResult> {
+  const { options, isOrderAssumed } = resolveVersions(table, given, hasOneClock)
   const first = decideIsolation(table, options)
-  return reviewTransactions(first, { table, options, ...prepareRecheck(table, options, first) })
+  return reviewTransactions(first, { table, options, isOrderAssumed, ...prepareRecheck(table, options, first) })
+}
+
+/**
+ * Applies the default of `versions`.
+ * @param hasOneClock whether recorders have timed all transactions with one clock
+ */
+export function resolveVersions(
+  table: TransactionTable,
+  { versions: stated, ...others }: IsolationOptions,
+  hasOneClock: boolean,
+): { readonly options: DecisionOptions; readonly isOrderAssumed: boolean } {
+  const isOrderAssumed = stated === undefined && hasOneClock && table.hasTimes && table.kind.includes(writeStep)
+  const versions = isOrderAssumed ? 'real-time' : stated === 'any' ? undefined : stated
+  return { options: { ...others, ...(versions && { versions }) }, isOrderAssumed }
 }
 
 /** Returns the means for the review of `first` to check the table again, if there is time for that. */
 export function prepareRecheck(
   table: TransactionTable,
-  options: IsolationOptions,
+  options: DecisionOptions,
   first: IsolationResult,
 ): Pick<TransactionContext, 'recheck'> {
   const { versions: _, ...others } = options
@@ -92,7 +123,7 @@ export function prepareRecheck(
 }
 
 /** Returns the formal verdicts, before their review. */
-export function decideIsolation(table: TransactionTable, options: IsolationOptions): IsolationResult {
+export function decideIsolation(table: TransactionTable, options: DecisionOptions): IsolationResult {
   validateOptions('verifyIsolation', options, isolationOptionNames, badHistoryOption)
   const started = clock.now()
   const { levels = [table.hasTimes ? 'strict-serializable' : 'serializable'] } = options
@@ -119,7 +150,7 @@ function completePartialHistory(table: TransactionTable, { versions }: InferOpti
   return versions === 'real-time' && findExistingRow(table) !== undefined ? withExistingRows(table) : withEarlierVersions(table)
 }
 
-type ResolvedOptions = IsolationOptions & Required<Pick<IsolationOptions, 'levels' | 'anomalies'>>
+type ResolvedOptions = DecisionOptions & Required<Pick<DecisionOptions, 'levels' | 'anomalies'>>
 
 /**
  * The time limit if the user sets none. The search over ambiguous reads can take exponential time, which would hang a test that has set
@@ -194,7 +225,7 @@ class IsolationChecker {
   #searchedCycles = false
   #writes: Uint8Array | null = null
 
-  constructor(table: TransactionTable, options: IsolationOptions & InferOptions, explains: boolean) {
+  constructor(table: TransactionTable, options: DecisionOptions & InferOptions, explains: boolean) {
     const { onStage } = options
     this.#explains = explains
     this.#vacuityReason = vacuityReason(table, options)

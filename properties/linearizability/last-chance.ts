@@ -25,7 +25,14 @@ export interface LastChance {
 }
 
 export function findLastChance({ failing, longest }: Pick<Refutation, 'failing' | 'longest'>, spec: Spec, initial: Value): LastChance {
-  const isLegal = (operation: Operation, states: readonly Value[]): boolean => applyOperation(states, operation, spec).length > 0
+  const isLegal = (operation: Operation, states: readonly Value[]): boolean => {
+    try {
+      return applyOperation(states, operation, spec).length > 0
+    } catch {
+      // These states precede the call, so the specification need not handle them. They may lack the item that the operation looks up.
+      return false
+    }
+  }
   let [opening, closing, proof, last]: (Operation | undefined)[] = []
   let states: readonly Value[] = [initial]
   let wasLegal = isLegal(failing, states)

@@ -91,9 +91,7 @@ export function hashValue(value: Value, depth: number = hashedDepth): number {
   else if (isList(value))
     for (let i = Math.max(0, value.length - hashedElements); i < value.length; i++)
       hash = mixHash(hash + value.length, hashValue(value[i] as Value, depth - 1))
-  else
-    for (const name in value)
-      hash = (hash + mixHash(name.charCodeAt(name.length - 1) << 16, hashValue(value[name] as Value, depth - 1))) | 0
+  else for (const name in value) hash = (hash + mixHash(hashValue(name, 0), hashValue(value[name] as Value, depth - 1))) | 0
   return hash
 }
 

@@ -24,7 +24,7 @@ interface Watch {
 }
 
 /** One way in which an update may have changed the store. A transaction has one for each branch that may have run. */
-interface Effect {
+interface StoreEffect {
   readonly operation: Operation
   /** The revision of the response; undefined if the outcome is unknown. */
   readonly revision: number | undefined
@@ -42,8 +42,8 @@ interface Sighting {
 
 interface RevisionIndex {
   /** The effects of acknowledged updates, by the revision of their response. */
-  readonly acknowledged: ReadonlyMap<number, readonly Effect[]>
-  readonly indeterminate: readonly Effect[]
+  readonly acknowledged: ReadonlyMap<number, readonly StoreEffect[]>
+  readonly indeterminate: readonly StoreEffect[]
   /** The changes that updates, ranges and watches have reported, by revision. */
   readonly sightings: ReadonlyMap<number, readonly Sighting[]>
   /** The keys that ranges found missing, each with the range's revision. */
@@ -51,7 +51,7 @@ interface RevisionIndex {
 }
 
 /** The end of a sentence about a watch, and the other operations that show the violation. */
-type Finding = readonly [problem: string, ...others: Operation[]]
+type WatchDefect = readonly [problem: string, ...others: Operation[]]
 
 const isRevision = (value: Value | undefined): boolean => Number.isSafeInteger(value)
 const hasOnly = (record: Fields, ...names: string[]): boolean => Object.keys(record).every((name) => names.includes(name))
@@ -115,8 +115,8 @@ function toWatch(operation: Operation): Watch {
 }
 
 function indexRevisions(operations: readonly Operation[], watches: readonly Watch[]): RevisionIndex {
-  const acknowledged = new Map<number, Effect[]>()
-  const indeterminate: Effect[] = []
+  const acknowledged = new Map<number, StoreEffect[]>()
+  const indeterminate: StoreEffect[] = []
   const sightings = new Map<number, Sighting[]>()
   const absences: RevisionIndex['absences'][number][] = []
   const see = (operation: Operation, change: Change, until = change.mod_revision): void => {
@@ -152,13 +152,13 @@ function indexRevisions(operations: readonly Operation[], watches: readonly Watc
   return { acknowledged, indeterminate, sightings, absences }
 }
 
-function listEffects(operation: Operation, response: Fields, revision: number | undefined): Effect[] {
+function listEffects(operation: Operation, response: Fields, revision: number | undefined): StoreEffect[] {
   const { f, input } = operation
   const { succeeded, responses } = response
   const { success = [], failure = [] }: EtcdTransaction = f === 'txn' ? (input as unknown as EtcdTransaction) : { success: [[f, input]] }
   const branches = f !== 'txn' || succeeded === true ? [success] : succeeded === false ? [failure] : [success, failure]
   return branches.flatMap((requests) => {
-    const puts = requests.flatMap(([name, entry]) => (stripKeyword(name) === 'put' ? [entry as Effect['puts'][number]] : []))
+    const puts = requests.flatMap(([name, entry]) => (stripKeyword(name) === 'put' ? [entry as StoreEffect['puts'][number]] : []))
     const deletes = requests.flatMap(([name, keys], i) => {
       const own = f !== 'txn' ? response : branches.length === 1 && isList(responses) ? responses[i] : undefined
       const deleted = isRecord(own as Value) ? (own as Fields)['deleted'] : undefined
@@ -170,7 +170,7 @@ function listEffects(operation: Operation, response: Fields, revision: number | 
 }
 
 /** Finds an event that the request or the watch's earlier events rule out. */
-function findDisorder({ keys, events, start }: Watch): Finding | null {
+function findDisorder({ keys, events, start }: Watch): WatchDefect | null {
   const delivered = new Set<string>()
   let previous: Change | undefined
   for (const event of events) {
@@ -187,8 +187,8 @@ function findDisorder({ keys, events, start }: Watch): Finding | null {
 }
 
 /** Finds a revision whose events no update explains. Revisions before `first` predate the history. */
-function findInvention(watch: Watch, { acknowledged, indeterminate }: RevisionIndex, first: number): Finding | null {
-  const invented = (event: Change, reason: string, ...others: Operation[]): Finding => [
+function findInvention(watch: Watch, { acknowledged, indeterminate }: RevisionIndex, first: number): WatchDefect | null {
+  const invented = (event: Change, reason: string, ...others: Operation[]): WatchDefect => [
     `invented an event: it delivered ${describe(event)}, but ${reason}`,
     ...others,
   ]
@@ -206,9 +206,9 @@ function findInvention(watch: Watch, { acknowledged, indeterminate }: RevisionIn
           ? invented(event, 'no update can have made that change')
           : invented(event, `that is the revision of ${operationName(owner.operation)}`, owner.operation)
     }
-    const isWhole = ({ puts }: Effect): boolean =>
+    const isWhole = ({ puts }: StoreEffect): boolean =>
       puts.every(({ key }) => !isWithin(key, watch.keys) || events.some((one) => one.key === key))
-    const { operation } = candidates[0] as Effect
+    const { operation } = candidates[0] as StoreEffect
     candidates = candidates.filter(isWhole)
     if (candidates.length === 0)
       return [`dropped an event: it delivered only some of the puts of ${operationName(operation)} at revision ${revision}`, operation]
@@ -223,7 +223,11 @@ function findInvention(watch: Watch, { acknowledged, indeterminate }: RevisionIn
 }
 
 /** Finds a change that the watch lacks, or that another operation has seen differently. */
-function findOmission(watch: Watch, { acknowledged, indeterminate, sightings, absences }: RevisionIndex, first: number): Finding | null {
+function findOmission(
+  watch: Watch,
+  { acknowledged, indeterminate, sightings, absences }: RevisionIndex,
+  first: number,
+): WatchDefect | null {
   const { keys, horizon } = watch
   const byRevision = groupEvents(watch)
   const byKey = new Map<string, Change[]>()
@@ -232,7 +236,7 @@ function findOmission(watch: Watch, { acknowledged, indeterminate, sightings, ab
     const events = byKey.get(key) ?? []
     return events[firstWhere(0, events.length, (i) => (events[i] as Change).mod_revision > revision) - 1]
   }
-  const dropped = (change: string, by: Operation): Finding => [
+  const dropped = (change: string, by: Operation): WatchDefect => [
     `dropped an event: it reached revision ${horizon} without ${change}, although ${operationName(by)} shows that change`,
     by,
   ]
@@ -274,17 +278,17 @@ function groupEvents({ events }: Watch): Map<number, Change[]> {
 }
 
 /** Whether the response shows that the effect made its revision. Otherwise it may only repeat the revision of an earlier update. */
-function isCertain({ operation: { f, output }, puts, deletes }: Effect): boolean {
+function isCertain({ operation: { f, output }, puts, deletes }: StoreEffect): boolean {
   return (f !== 'txn' || (output as Fields)['succeeded'] !== undefined) && (puts.length > 0 || deletes.some(({ count }) => count))
 }
 
-function explains({ puts, deletes }: Effect, event: Change): boolean {
+function explains({ puts, deletes }: StoreEffect, event: Change): boolean {
   if (isDeletion(event)) return deletes.some(({ keys }) => keys === null || isWithin(event.key, keys))
   return puts.some(({ key, value }) => key === event.key && (event.value === undefined || equal(value, event.value)))
 }
 
 /** Whether the effect may have made a revision without changing any of these keys. */
-function mayBeOutside({ puts, deletes }: Effect, keys: Value): boolean {
+function mayBeOutside({ puts, deletes }: StoreEffect, keys: Value): boolean {
   return puts.length > 0 ? puts.every(({ key }) => !isWithin(key, keys)) : deletes.some((one) => !covers(keys, one.keys))
 }
 

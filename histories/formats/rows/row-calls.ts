@@ -84,13 +84,7 @@ export function readCalls(table: RowTable, layout: RowLayout, names: readonly st
     !notes.context.hasCustomSpec &&
     !('value' in map) &&
     (paths.input ?? paths.output ?? paths.type) === undefined &&
-    holdsTotals(table, names, paths.value)
-  if (hasTotals)
-    notes.warn(
-      'totals',
-      () =>
-        `The column ${paths.value} was read as the result of increment. If it is the amount, add ${formatMapOption({ value: paths.value as string })}.`,
-    )
+    decideTotals(table, names, paths, notes)
   const custom = notes.context.hasCustomSpec ? notes.context.spec : undefined
   /** Returns whether an operation has a result. A custom specification gets a result of null as it is, and not the argument instead. */
   const hasResult = (f: string): boolean =>
@@ -152,11 +146,31 @@ export function readCalls(table: RowTable, layout: RowLayout, names: readonly st
 }
 
 /**
- * Whether a column holds the totals that increments returned, as Redis's INCR does. Totals are dense, and reads stay within them, whereas
+ * Returns whether the column of values holds the totals that increments returned. Only Redis's `INCR` is known to take no amount. Under
+ * another name, the same numbers are also those of distinct amounts, and of a counter that keeps only the last.
+ */
+function decideTotals(table: RowTable, names: readonly string[], { f, value }: RowLayout['paths'], notes: ReadNotes): boolean {
+  if (value === undefined || !resemblesTotals(table, names, value)) return false
+  const other = table.rows.find((row) => names[row] === 'increment' && !/^incr$/i.test(String(table.read(row, f))))
+  const amounts = formatMapOption({ value })
+  if (other === undefined) {
+    notes.warn('totals', () => `The column ${value} was read as the result of increment. If it is the amount, add ${amounts}.`)
+    return true
+  }
+  return notes.raise('totals', () => ({
+    place: `${table.source.file}:${table.line}`,
+    question: `whether the column ${value} has the amounts of the increments or the totals that they returned`,
+    remedy: `add ${amounts} for amounts, or ${formatMapOption({ output: value })} for totals`,
+    threatens: 'violated',
+  }))
+}
+
+/**
+ * Whether a column may hold the totals that increments returned. Totals are dense, and reads stay within them, whereas
  * a sum of amounts soon exceeds the greatest amount.
  */
-function holdsTotals(table: RowTable, names: readonly string[], path: string | undefined): boolean {
-  if (path === undefined || !names.every((f) => f === 'increment' || f === 'get' || f === 'read')) return false
+function resemblesTotals(table: RowTable, names: readonly string[], path: string): boolean {
+  if (!names.every((f) => f === 'increment' || f === 'get' || f === 'read')) return false
   const totals = new Set<number>()
   let [increments, unanswered, greatestRead] = [0, 0, Number.NEGATIVE_INFINITY]
   for (const row of table.rows) {

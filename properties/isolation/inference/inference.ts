@@ -5,13 +5,7 @@ import type { Facts } from '../facts.ts'
 export interface InferOptions {
   /** The treatment of a read of a value that no transaction wrote. Defaults to `violation`; use `ignored` for a partial history. */
   readonly neverWritten?: 'violation' | 'ignored'
-  /**
-   * What to assume about the order of each register's writes. By default nothing is assumed, and lists are unaffected.
-   * - `real-time`: a write is older than another if it was committed, or read, before the other began. Reads may be stale.
-   * - `sequential`, `linearizable`: each register on its own has that level, like Elle's `sequential-keys?` and `linearizable-keys?`.
-   *
-   * Without times, `real-time` and `linearizable` order only the versions that one transaction accesses.
-   */
+  /** The assumed order of each register's writes; see `IsolationOptions.versions`. By default nothing is assumed. */
   readonly versions?: 'sequential' | 'real-time' | 'linearizable'
   /** Whether to look for fractured reads, which roughly doubles the time. Defaults to true. No level's verdict depends on them alone. */
   readonly fracturedReads?: boolean

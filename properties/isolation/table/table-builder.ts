@@ -6,6 +6,7 @@ import { HistoryError } from '../../../core/history-error.ts'
 import { badHistoryOption } from '../../../core/history-options.ts'
 import { validateOptions } from '../../../core/options.ts'
 import { isList, isRecord, showValue, type Value } from '../../../core/value.ts'
+import { attachSource, getSource } from '../../recording.ts'
 import { compilePredicate } from '../predicates/predicate.ts'
 import { resolveReadSources } from './read-sources.ts'
 import { requireTransaction } from './require-transaction.ts'
@@ -63,7 +64,7 @@ const statuses: readonly TransactionStatus[] = ['committed', 'aborted', 'unknown
 export function tableOf(transactions: Iterable<Transaction>, options: TransactionTableOptions = {}): TransactionTable {
   const builder = new TableBuilder(options)
   for (const transaction of transactions) builder.add(transaction)
-  return builder.finish()
+  return attachSource(builder.finish(), getSource(transactions))
 }
 
 /**

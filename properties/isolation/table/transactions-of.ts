@@ -6,6 +6,7 @@
 import { HistoryError } from '../../../core/history-error.ts'
 import { equal, isList, isRecord, showValue, type Value } from '../../../core/value.ts'
 import { type HistoryEvent, validateEvent } from '../../history.ts'
+import { attachSource } from '../../recording.ts'
 import { parseRows } from './rows.ts'
 import type { Transaction, TransactionOperation } from './transaction.ts'
 
@@ -25,7 +26,11 @@ import type { Transaction, TransactionOperation } from './transaction.ts'
  *   { index: 1, process: 0, type: 'ok', f: 'txn', value: [['r', 'x', 1]] },
  * ])
  */
-export function* transactionsOf(events: Iterable<HistoryEvent<Value>>): Generator<Transaction, void, undefined> {
+export function transactionsOf(events: Iterable<HistoryEvent<Value>>): Generator<Transaction, void, undefined> {
+  return attachSource(pairTransactions(events), events)
+}
+
+function* pairTransactions(events: Iterable<HistoryEvent<Value>>): Generator<Transaction, void, undefined> {
   const open = new Map<number | string, HistoryEvent<Value>>()
   const crashed = new Set<number | string>()
   for (const event of events) {
