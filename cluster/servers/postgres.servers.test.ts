@@ -83,8 +83,17 @@ for (const [name, programs] of versions)
         await runSql(server, `create database direct${i}`)
         const direct = server.replace(/postgres$/, `direct${i}`)
         await runSql(direct, schema)
-        const relayed = await callOnce(scenarioFile, { server, prepare: schema }, (node) => node.scenarios[title]('postgres://app@db/app'))
-        expect(JSON.parse(JSON.stringify(relayed))).toEqual(JSON.parse(JSON.stringify(await scenarios[title](direct))))
+        const expected = JSON.parse(JSON.stringify(await scenarios[title](direct)))
+        // The first seed has slow commits, and the second has none.
+        for (const seed of [1, 6]) {
+          const relayed = await callOnce(
+            scenarioFile,
+            { server, prepare: schema },
+            (node) => node.scenarios[title]('postgres://app@db/app'),
+            { seed },
+          )
+          expect(JSON.parse(JSON.stringify(relayed))).toEqual(expected)
+        }
       },
     )
 
@@ -320,5 +329,35 @@ it.skipIf(postgresPrograms() === null)(
     }
     await expect(check('')).rejects.toThrow(/^isFenced is violated/)
     await check('and owner = \x24{me}')
+  },
+)
+
+describe.skipIf(postgresPrograms() === null)(
+  `statements outside transactions${postgresPrograms() === null ? ` (skipped: ${addedRemedy})` : ''}`,
+  () => {
+    const check = (sql: string) => {
+      const entry = createProject({ 'app.mjs': `${poolHeader}\nexport const claim = () => query(${JSON.stringify(sql)})` })('app.mjs')
+      const prepare = 'create table job (id int primary key, claims int); insert into job select generate_series(1, 40), 0'
+      const programs = {
+        app: { entry, count: 2 },
+        db: { server: 'postgres', prepare, observe: 'select from job where claims > 1 or id > (select min(id) from job where id >= 100)' },
+      }
+      const always = { isClaimedOnce: ({ db }: Untyped) => db[0].state.length === 0 }
+      return checkCluster({ programs, calls: { claim: (node) => node.claim() }, always, faults: [], runs: 40, quiet: true })
+    }
+    const claim = (lock: string) =>
+      `update job set claims = claims + 1 where id = (select id from job where claims = 0 order by id limit 1 ${lock})`
+
+    it.each([
+      claim(''),
+      `begin; ${claim('')}; commit`,
+      'insert into job select 100 + 1e9 * random(), 0 where not exists (select from job where id >= 100)',
+    ])('overlap, as in %s', async (sql) => {
+      await expect(check(sql)).rejects.toThrow(/^isClaimedOnce is violated/)
+    })
+
+    it('pass if they lock their rows', async () => {
+      expect(await check(claim('for update skip locked'))).toMatchObject({ gaps: [], warnings: [] })
+    })
   },
 )

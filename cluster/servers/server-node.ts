@@ -37,6 +37,9 @@ export class ServerNode {
       get dateMs(): number {
         return readDate(node)
       },
+      get isSteered(): boolean {
+        return node.simulator.holder !== undefined
+      },
       startTimer: (delayMs: number, text: string, fire: () => Promise<void>) =>
         node.startTimer(delayMs, () => this.#run(fire), undefined, text),
     }

@@ -31,6 +31,8 @@ export interface Relay {
 export interface RelayClock {
   /** The date in milliseconds. It has a fraction. */
   readonly dateMs: number
+  /** Whether a model chooses the events. Each of its steps is atomic, so a request must then take no time unless it waits. */
+  readonly isSteered?: boolean
   /**
    * Starts a timer that a crash cancels, and returns a function that cancels it too. Under steering it may fire late.
    * @param text completes "timeout" in reports, as in `of a blocking command`

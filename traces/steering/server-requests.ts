@@ -22,7 +22,7 @@ const maxTimersBetweenPolls = 10
 /** Matches a date of the first year of a run, or of the day before it, as text or in seconds or milliseconds. */
 const datePattern = /\b(202[34]-\d\d-\d\d|1[67]\d{8}(\d{3})?\b)/
 /** The time after which the date in a waiting request counts as old. */
-const maxRequestAgeMs = 1000
+const maxRequestAgeMs = 100
 const maxListed = { requests: 8, length: 100 } as const
 
 interface HeldRequest {
@@ -90,7 +90,7 @@ export class ServerRequests {
     // A poll that has waited since an earlier step may carry the time at which it was sent. If it finds nothing, the next one counts.
     const { request, reply } = findExchange(first) as LoggedExchange
     const lackedEffect = step.lacksEffect()
-    const isStale = lackedEffect ? ageMs > 0 : ageMs > maxRequestAgeMs && !step.isChanged && datePattern.test(request.shown)
+    const isStale = ageMs > maxRequestAgeMs && (lackedEffect || (!step.isChanged && datePattern.test(request.shown)))
     if (!isStale || reply?.isEmpty !== true) return executed
     const next = await this.#awaitRequest(step, maxTimersBetweenPolls)
     if (lackedEffect && !step.lacksEffect())
@@ -131,6 +131,8 @@ export class ServerRequests {
     const exchange = findExchange(held) as LoggedExchange
     const { log } = this.#steering.simulator
     const finishPause = pause && pauseAtWaiter(exchange, () => pause(describeExchange(exchange))(() => {}))
+    // Code may tell two requests apart by their dates, as it can after a real round trip.
+    await this.#steering.wait(1)
     await this.#steering.deliver(held)
     const arrival = log?.steps.findLast(({ received }) => received?.segment?.exchange === exchange)
     if (arrival !== undefined) arrival.isLandmark = true

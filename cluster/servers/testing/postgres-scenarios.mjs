@@ -65,6 +65,17 @@ export const scenarios = {
     await settle(a.query('')),
   ]),
 
+  'a commit that fails, and a query that is a whole transaction': withClients(async (a) => [
+    await settle(a.query('alter table item add unique (n, id), add column m int unique deferrable initially deferred')),
+    await settle(a.query('update item set m = $1', [1])),
+    await settle(a.query('begin; update item set m = 1; commit')),
+    (await a.query('begin; update item set m = id; commit;')).map(({ command }) => command),
+    await settle(a.query('begin; select 1 / 0; commit')),
+    await readAll(a),
+    await settle(a.query('rollback')),
+    await readAll(a),
+  ]),
+
   'the settings of a login': withClients(
     async (a) => settle(a.query("select current_setting('application_name') a, current_setting('search_path') b")),
     { application_name: "it's me", options: '-c search_path=other,public' },

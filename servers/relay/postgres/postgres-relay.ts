@@ -21,6 +21,8 @@ import { sleepLockKey } from './virtual-catalog.ts'
 
 /** PostgreSQL's default for the time after which a waiting statement looks for a deadlock, once. */
 const deadlockTimeoutMs = 1000
+/** The range of the time that a slow commit takes. It is on the scale of the network's latency, so that requests overlap. */
+const slowCommitMs = [4, 50] as const
 /** The real times after which the relay asks whether a statement waits. They affect only its speed. */
 const pollMs = { likely: 1, unlikely: 20, max: 100 } as const
 
@@ -64,6 +66,8 @@ class PostgresRelay implements Relay, SessionHost {
   #control!: Client
   #controlPid = 0
   #random!: RandomStream
+  /** See `AttemptPlan.commitMs`. It is 0 in half of the runs, which saves their round trips. */
+  #commitMs = 0
   /** The date at the latest `readTime`, and its result. */
   #time: { dateMs: number; us: number } = { dateMs: 0, us: 0 }
   /** The latest known result of `PostgresSession.finish`. */
@@ -91,6 +95,7 @@ class PostgresRelay implements Relay, SessionHost {
       await this.#connect()
     }
     this.#random = new RandomStream(seed)
+    this.#commitMs = this.#random.chance(0.5) ? this.#random.logUniform(...slowCommitMs) : 0
     this.#time = { dateMs: 0, us: 0 }
     this.#noteCommit('unknown')
   }
@@ -105,7 +110,7 @@ class PostgresRelay implements Relay, SessionHost {
     const splitter = new RequestSplitter()
     const enqueue = (request: PostgresRequest | 'close'): Promise<void> => {
       if (!session.hasEnded) session.queue.push(request)
-      return this.#settle()
+      return this.settle()
     }
     this.#sessions.add(session)
     // As on a real server, a waiting statement goes on although its client is gone.
@@ -142,14 +147,29 @@ class PostgresRelay implements Relay, SessionHost {
     if (wait.parkedBehind === undefined) await this.#cancel([session])
     else session.failNext()
     wait.parkedBehind = undefined
-    await this.#settle()
+    await this.settle()
   }
 
   async terminate(session: PostgresSession, reason: Interruption): Promise<void> {
     session.end(reason)
     if (session.isRunning) await this.#cancel([session])
     else this.#endWait(session)
-    await this.#settle()
+    await this.settle()
+  }
+
+  /** Executes requests until none can begin, and then collects the notifications. */
+  async settle(): Promise<void> {
+    if (this.#waits.size > 0 || this.#links.some(({ isBusy }) => isBusy)) await this.#review(pollMs.likely)
+    for (let session = this.#findReady(); session !== undefined; session = this.#findReady()) {
+      await this.#publishTime()
+      await this.#execute(session, session.queue.shift() as PostgresRequest | 'close')
+    }
+    // A listener has received its notifications once it has answered a later message.
+    const listeners = this.#mayHaveNotified ? [...this.#sessions].filter(({ isListening, isIdle }) => isListening && isIdle) : []
+    this.#mayHaveNotified = false
+    for (const { link } of listeners) link?.send([createExchange(syncMessage)])
+    if (listeners.length > 0) await this.#awaitQuiet(pollMs.unlikely)
+    for (const session of this.#sessions) session.forwardUnsolicited()
   }
 
   /** A date that has moved backwards is the work of a skewed clock. */
@@ -194,7 +214,7 @@ class PostgresRelay implements Relay, SessionHost {
 
   /** Cancels statements that wait, and resolves once they have failed. Signals take effect later, so the server only seems quiet. */
   async #cancel(sessions: readonly PostgresSession[]): Promise<void> {
-    const links = sessions.flatMap(({ link }) => link ?? [])
+    const links = sessions.flatMap(({ link }) => (link?.isBusy ? link : []))
     for (let busy = links; busy.length > 0; busy = links.filter(({ isBusy }) => isBusy)) {
       await this.#control.query(`select real_pg_cancel_backend(pid) from unnest(array[${busy.map(({ pid }) => pid)}]) pid`)
       // A block that catches the error may wait again. A second signal could also hit the next statement, so it comes only then.
@@ -203,24 +223,9 @@ class PostgresRelay implements Relay, SessionHost {
     }
   }
 
-  /** Executes requests until none can begin, and then collects the notifications. */
-  async #settle(): Promise<void> {
-    if (this.#waits.size > 0 || this.#links.some(({ isBusy }) => isBusy)) await this.#review(pollMs.likely)
-    for (let session = this.#findReady(); session !== undefined; session = this.#findReady()) {
-      await this.#publishTime()
-      await this.#execute(session, session.queue.shift() as PostgresRequest | 'close')
-    }
-    // A listener has received its notifications once it has answered a later message.
-    const listeners = this.#mayHaveNotified ? [...this.#sessions].filter(({ isListening, isIdle }) => isListening && isIdle) : []
-    this.#mayHaveNotified = false
-    for (const { link } of listeners) link?.send([createExchange(syncMessage)])
-    if (listeners.length > 0) await this.#awaitQuiet(pollMs.unlikely)
-    for (const session of this.#sessions) session.forwardUnsolicited()
-  }
-
   /** Parked statements have arrived before any other that is ready. */
   #findReady(): PostgresSession | undefined {
-    for (const [session, { parkedBehind }] of this.#waits) if (parkedBehind !== undefined && !parkedBehind.isRunning) return session
+    for (const [session, { parkedBehind }] of this.#waits) if (parkedBehind !== undefined && !this.#waits.has(parkedBehind)) return session
     for (const session of this.#sessions) if (session.queue.length > 0 && !session.isRunning && !this.#waits.has(session)) return session
     return undefined
   }
@@ -256,16 +261,16 @@ class PostgresRelay implements Relay, SessionHost {
       if (statement.forbidden !== undefined)
         throw this.#refuse(`sent ${statement.forbidden}, which would reach beyond the scratch database; move it to prepare`)
     const others = [...this.#sessions].filter((other) => other !== session)
-    const rivals = others.filter((other) => other.isRunning && !this.#waits.get(other)?.blockers.includes(this.#controlPid))
+    const rivals = others.filter((other) => other.isRunning && this.#waits.get(other)?.blockers.includes(this.#controlPid) === false)
     const watchesCommits = this.#observer !== undefined || others.some(({ isListening }) => isListening)
     const earlier = this.#waits.get(session)
     if (earlier !== undefined) earlier.parkedBehind = undefined
-    session.begin(batch, { mayUndo: rivals.length > 0, watchesCommits })
+    session.begin(batch, { mayUndo: rivals.length > 0, watchesCommits, commitMs: this.clock.isSteered ? 0 : this.#commitMs })
     await this.#review(others.some(({ mayHoldLocks }) => mayHoldLocks) ? pollMs.likely : pollMs.unlikely)
     const wait = this.#waits.get(session)
     // The second statement that wants a row waits for the first, which lets it go as soon as it wakes.
     const sharesWakeUp = (rival: PostgresSession): boolean =>
-      rival.isRunning &&
+      this.#waits.has(rival) &&
       [rival.link?.pid, ...(this.#waits.get(rival)?.blockers ?? [])].some((pid) => wait?.blockers.includes(pid as number))
     const rival = session.isUndoable ? rivals.find(sharesWakeUp) : undefined
     if (wait === undefined || rival === undefined) return
@@ -284,11 +289,11 @@ class PostgresRelay implements Relay, SessionHost {
       if (pids !== undefined) this.#updateWait(session, pids)
       else {
         this.#endWait(session)
-        this.#noteCommit(session.finish())
+        if (!session.advanceCommit()) this.#noteCommit(session.finish())
       }
     }
-    // `finish` may have released a savepoint.
-    if (this.#links.some((link) => link.isBusy && !blockers.has(link))) await this.#awaitQuiet(pollMs.unlikely)
+    // A session may have committed, or released a savepoint.
+    if (this.#links.some((link) => link.isBusy && !blockers.has(link))) await this.#review(firstPollMs)
   }
 
   #noteCommit(finishedCount: string): void {
@@ -322,7 +327,7 @@ class PostgresRelay implements Relay, SessionHost {
     session.endedSleeps++
     await this.#publishTime()
     await this.#control.query(`select pg_advisory_unlock(${key}), pg_advisory_lock(${key})`)
-    await this.#settle()
+    await this.settle()
   }
 
   /** Fails a statement if it waits for itself through others. */

@@ -96,7 +96,7 @@ export class ScratchDatabase {
   async restoreRows(client: Client): Promise<boolean> {
     const names = `array[${this.#tables.map(({ name }) => quoteLiteral(name))}]::text[]`
     const { rows } = await client.query<{ changes: string | null; used: boolean[] }>(
-      `select pg_sequence_last_value('counterpoint.schema_changes') changes, array(select pg_relation_size(to_regclass(name)) > 0 from unnest(${names}) name) used`,
+      `select pg_sequence_last_value('counterpoint.schema_changes') as changes, array(select pg_relation_size(to_regclass(name)) > 0 from unnest(${names}) as name) as used`,
     )
     const [{ changes, used }] = rows as [(typeof rows)[number]]
     if (changes !== null) return false
@@ -145,7 +145,9 @@ export class ScratchDatabase {
     this.#admin = admin
     this.#cleanups.unshift(() => admin.end())
     const [{ version, is_superuser: isSuperuser }] = (
-      await admin.query("select current_setting('server_version_num')::int version, current_setting('is_superuser') = 'on' is_superuser")
+      await admin.query(
+        "select current_setting('server_version_num')::int as version, current_setting('is_superuser') = 'on' as is_superuser",
+      )
     ).rows
     if (!isSuperuser)
       throw this.#fail(
@@ -187,7 +189,14 @@ export class ScratchDatabase {
   async #create(database: string, template: string): Promise<void> {
     await this.#admin.query(`create database ${database} template ${template}`)
     const settings = [
-      ...["deadlock_timeout = '24d'", "timezone = 'UTC'", 'synchronous_commit = off', 'track_counts = off', 'jit = off', 'max_parallel_workers_per_gather = 0'],
+      ...[
+        "deadlock_timeout = '24d'",
+        "timezone = 'GMT'",
+        'synchronous_commit = off',
+        'track_counts = off',
+        'jit = off',
+        'max_parallel_workers_per_gather = 0',
+      ],
       ...timeoutNames.map((name) => `${name} = 0`),
     ]
     const { rows } = await this.#admin.query<{ name: string }>('select lower(name) "name" from pg_settings')
@@ -214,17 +223,17 @@ export class ScratchDatabase {
         'prepare',
         `${column} holds a time near the real date, but every run begins on 1 January 2024; compute it from now()`,
       )
-    const own = `select unnest(setconfig) setting from pg_db_role_setting join pg_database d on d.oid = setdatabase where datname = current_database() and setrole = 0`
+    const own = `select unnest(setconfig) as setting from pg_db_role_setting join pg_database d on d.oid = setdatabase where datname = current_database() and setrole = 0`
     for (const { setting } of (await client.query<{ setting: string }>(own)).rows)
       this.settings.set(setting.slice(0, setting.indexOf('=')), setting.slice(setting.indexOf('=') + 1))
-    const reported = `select name, current_setting(name) "value" from unnest(string_to_array('${reportedSettings}', ' ')) name`
+    const reported = `select name, current_setting(name) "value" from unnest(string_to_array('${reportedSettings}', ' ')) as name`
     for (const { name, value } of (await client.query(reported)).rows) this.parameters.set(name, value)
   }
 
   /** Copies the rows of each table into the schema `counterpoint`. Autovacuum is switched off, since statistics change plans. */
   async #saveRows(client: Client): Promise<void> {
     const { rows } = await client.query<{ name: string; columns: string | null }>(`
-      select c.oid::regclass::text "name", (select string_agg(quote_ident(attname), ', ') from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped and attgenerated = '') columns
+      select c.oid::regclass::text "name", (select string_agg(quote_ident(attname), ', ') from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped and attgenerated = '') as columns
       from pg_class c join pg_namespace n on n.oid = relnamespace where relkind = 'r' and ${isUserSchema} order by c.oid`)
     const tables: StoredTable[] = []
     for (const [i, { name, columns }] of rows.entries()) {

@@ -1,8 +1,10 @@
 /** One connection of a node to PostgreSQL: its queue of requests, the state of its protocol, and its timeouts. */
+
 import { encodeMessage, joinMessages, type PostgresMessage } from '../../wire/postgres-messages.ts'
 import type { RelayClient, RelayClock } from '../relay.ts'
 import { createExchange, createQuery, type Exchange, type ServerLink, syncMessage } from './link.ts'
 import { describeNotification, describeReply, type MessageBatch, type PostgresRequest } from './requests.ts'
+import { SlowCommit } from './slow-commit.ts'
 import { quoteLiteral, SessionTimeouts, type Statement, type TimeoutName } from './statements.ts'
 import { formatClockSetting, sleepNotice } from './virtual-catalog.ts'
 
@@ -25,6 +27,8 @@ export interface SessionHost {
   readTime(): number
   /** Makes the statement of a session fail, and resolves once the server is quiet. */
   interrupt(session: PostgresSession, reason: Interruption): Promise<void>
+  /** Resolves once the server is quiet after a session has sent something by itself. */
+  settle(): Promise<void>
   /** Ends a session from the server's side. */
   terminate(session: PostgresSession, reason: Interruption): Promise<void>
 }
@@ -35,6 +39,8 @@ export interface AttemptPlan {
   readonly mayUndo: boolean
   /** Whether the relay needs to know if anything has been committed. */
   readonly watchesCommits: boolean
+  /** The time that a statement outside a transaction takes to commit, or 0; see slow-commit.ts. */
+  readonly commitMs: number
 }
 
 /** One execution of a batch. */
@@ -47,6 +53,7 @@ interface Attempt {
   readonly hasOwnSync: boolean
   /** The query of the number of finished transactions that follows the batch, if there is one. */
   readonly watch: Exchange | undefined
+  readonly slow?: { readonly commit: SlowCommit; readonly delayMs: number } | undefined
 }
 
 /** The types of the messages that end the reply to a Parse, a Bind, a Describe, an Execute or a Close. */
@@ -94,7 +101,7 @@ export class PostgresSession {
   }
 
   get isUndoable(): boolean {
-    return this.#attempt?.isUndoable === true
+    return this.#attempt?.isUndoable === true && this.#attempt.slow?.commit.ending === undefined
   }
 
   /** Whether the server has no transaction or batch of this session open. Only then does it send notifications. */
@@ -148,7 +155,7 @@ export class PostgresSession {
   }
 
   /** Sends a batch, after the statements that set the session's clock. `finish` or `undo` must follow. */
-  begin(batch: MessageBatch, { mayUndo, watchesCommits }: AttemptPlan): void {
+  begin(batch: MessageBatch, { mayUndo, watchesCommits, commitMs }: AttemptPlan): void {
     const link = this.link as ServerLink
     const { status } = link
     const { messages, executed, unnamedParse } = batch
@@ -160,26 +167,51 @@ export class PostgresSession {
     const isWhole = runsStatement && !isFlushed
     const hasSavepoint = mayUndo && isWhole && status === 'T' && !batch.mentions(({ fitsSavepoint }) => !fitsSavepoint)
     const isUndoable = hasSavepoint || (isWhole && status === 'I' && !batch.mentions(({ commitsEarly }) => commitsEarly))
+    const commit = commitMs > 0 && isWhole && status === 'I' ? SlowCommit.plan(batch) : undefined
     const isWatched = watchesCommits && isWhole && status === 'I' && !batch.mentions(({ mayOpen }) => mayOpen)
     const watch = isWatched ? createQuery('select txid_snapshot_xmax(txid_current_snapshot())') : undefined
     const exchanges = this.#prelude
     if (runsStatement) {
       const nowUs = this.#host.readTime()
       if (status === 'I') this.#transactionUs = nowUs
+      const opening = hasSavepoint ? '; savepoint counterpoint' : commit?.isImplicit ? '; begin' : ''
       if (batch.mentions(({ isControl }) => !isControl))
-        exchanges.push(createQuery(`${formatClockSetting(this.#transactionUs, nowUs)}${hasSavepoint ? '; savepoint counterpoint' : ''}`))
+        exchanges.push(createQuery(formatClockSetting(this.#transactionUs, nowUs) + opening))
       if (unnamedParse !== undefined) exchanges.push(createExchange(unnamedParse, syncMessage))
     }
-    const exchange = hasOwnSync ? createExchange(...messages, syncMessage) : this.#createExchange(messages)
+    const exchange = hasOwnSync ? createExchange(...messages, syncMessage) : this.#createExchange(commit?.messages ?? messages)
     // A Flush gets no reply if it has nothing to flush, and a failed batch skips everything but a Sync.
     const isSilent = isFlushed && !hasOwnSync && (this.#phase === 'failed' || messages.length === 1)
-    if (!isSilent) link.send([...exchanges.splice(0), exchange, ...(watch ? [watch] : [])])
-    this.#attempt = { batch, exchange, hasSavepoint, isUndoable, hasOwnSync, watch }
+    const last = commit?.probe ?? watch
+    if (!isSilent) link.send([...exchanges.splice(0), exchange, ...(last ? [last] : [])])
+    this.#attempt = { batch, exchange, hasSavepoint, isUndoable, hasOwnSync, watch, slow: commit && { commit, delayMs: commitMs } }
     this.endedSleeps = 0
     this.isListening ||= batch.mentions(({ mentionsListen }) => mentionsListen)
     this.#usesAdvisoryLocks ||= batch.mentions(({ mentionsAdvisoryLock }) => mentionsAdvisoryLock)
     if (batch.mentions(({ mentionsTimeout }) => mentionsTimeout)) this.#timeouts.apply(batch.describe()?.shown ?? '')
     this.#stopTimeouts('idle_in_transaction_session_timeout', 'idle_session_timeout')
+  }
+
+  /** Goes on with a slow commit, when the link is idle. Returns false once the batch is ready for `finish`. */
+  advanceCommit(): boolean {
+    const link = this.link as ServerLink
+    const { slow, watch } = this.#attempt as Attempt
+    if (slow === undefined || slow.commit.ending !== undefined || link.isLost) return false
+    const { commit, delayMs } = slow
+    if (link.status === 'E' && !commit.isImplicit) return false
+    const end = (): void => {
+      // The server rolls a failed transaction back instead.
+      commit.ending = createQuery('commit')
+      link.send([commit.ending, ...(watch ? [watch] : [])])
+    }
+    if (!commit.hasWritten) end()
+    else if (!commit.isHeld)
+      this.#host.clock.startTimer(delayMs, 'of a commit', () => {
+        end()
+        return this.#host.settle()
+      })
+    commit.isHeld = true
+    return true
   }
 
   /** Starts the timeouts of a statement that has begun to wait. They are not restarted if it is undone and waits again. */
@@ -213,10 +245,10 @@ export class PostgresSession {
    */
   finish(): string {
     const link = this.link as ServerLink
-    const { batch, exchange, hasSavepoint, hasOwnSync, watch } = this.#attempt as Attempt
+    const { batch, exchange, hasSavepoint, hasOwnSync, watch, slow } = this.#attempt as Attempt
     const { interruption } = this
     this.#attempt = this.interruption = undefined
-    const messages = exchange.reply
+    const messages = (slow?.commit.completeReply(exchange.reply) ?? exchange.reply)
       .filter((message) => !isSleepNotice(message) && !(hasOwnSync && message.type === 'Z'))
       .map((message) => (message.type === 'E' && interruption !== undefined ? encodeError('ERROR', interruption) : message))
     const last = exchange.reply.at(-1)?.type

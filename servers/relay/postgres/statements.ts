@@ -28,6 +28,12 @@ export interface Statement {
   readonly fitsSavepoint: boolean
   /** Whether it goes on after a `COMMIT`, so that a failure need not undo all of it. */
   readonly commitsEarly: boolean
+  /** Whether it does the same inside a transaction as outside one. */
+  readonly fitsTransaction: boolean
+  /** Whether it is more than a query without locks and without functions of the user's. */
+  readonly mayWrite: boolean
+  /** If it is one whole transaction, `rewritten` without the final `COMMIT`. */
+  readonly uncommitted: string | undefined
   readonly mentionsTimeout: boolean
   readonly mentionsAdvisoryLock: boolean
   readonly mentionsListen: boolean
@@ -52,6 +58,10 @@ const timeoutValues = new RegExp(
   String.raw`\bset\s+(?:(local)\s+|session\s+)?(${names})\s*(?:=|to)\s*['"]?([\w. ]*)|\bset_config\s*\(\s*'(${names})'\s*,\s*['"]?([\w. ]*)[^,]*,\s*['"]?(\w+)|\b(?:reset|discard)\s+(all|${names})\b`,
   'gi',
 )
+const transactionalVerbs = /^(select|with|insert|update|delete|merge|create|alter|drop)$/
+/** Matches the opening parentheses that call no function of the user's. */
+const commonParentheses =
+  /(?:[^\w\s]|\b(?:and|or|not|in|any|as|on|from|join|where|select|exists|over|filter|count|min|max|sum|coalesce|now|cast|extract))\s*\(/gi
 const unitsMs: Readonly<Record<string, number>> = { us: 0.001, s: 1000, min: 60_000, h: 3_600_000, d: 86_400_000 }
 
 /** Workers repeat a few statements. The limit is for those that write their values into the text. */
@@ -65,11 +75,17 @@ export function analyzeStatement(sql: string): Statement {
   const code = sql.replace(opaqueParts, ' ')
   // Every name of a database leads to the scratch database, so the one that a client creates on its first start exists already.
   const createsDatabase = /^\s*create\s+database\b[^;]*;?\s*$/i.test(code)
+  const renamed = /_timeout/i.test(sql) ? sql.replace(timeoutWrites, '$1counterpoint.$2') : sql
+  const rewritten = createsDatabase ? 'do $$ begin end $$' : replaceClockKeywords(renamed)
+  const verbs = code
+    .replace(/(\$\w*\$).*?\1/gs, '')
+    .split(';')
+    .flatMap((part) => /\w+/.exec(part)?.[0].toLowerCase() ?? [])
+  const head = /^(.*);\s*(?:commit|end)[\s;]*$/is.exec(rewritten)?.[1]
+  const isTransaction = verbs[0] === 'begin' && !verbs.slice(1, -1).some((verb) => /^(commit|end|rollback|abort|copy)$/.test(verb))
   const statement = {
     sql,
-    rewritten: createsDatabase
-      ? 'do $$ begin end $$'
-      : replaceClockKeywords(/_timeout/i.test(sql) ? sql.replace(timeoutWrites, '$1counterpoint.$2') : sql),
+    rewritten,
     forbidden: forbiddenCommands
       .exec(sql.replace(dynamicStatements, ';$1;').replace(opaqueParts, ' '))?.[1]
       ?.toUpperCase()
@@ -78,6 +94,9 @@ export function analyzeStatement(sql: string): Statement {
     mayOpen: /\b(begin|start|copy)\b/i.test(code),
     fitsSavepoint: !/(^|;)\s*(savepoint|release|rollback|abort|commit|end|set|copy)\b/i.test(code),
     commitsEarly: /;\s*(commit|end)\s*;\s*\S/i.test(code),
+    fitsTransaction: verbs.every((verb) => transactionalVerbs.test(verb)) && !/\b(concurrently|database)\b/i.test(code),
+    mayWrite: /\b(insert|update|delete|merge|create|alter|drop|share)\b|[\w\s]\(/i.test(code.replace(commonParentheses, '')),
+    uncommitted: isTransaction ? head : undefined,
     mentionsTimeout: /_timeout|(reset|discard)\s+all/i.test(sql),
     mentionsAdvisoryLock: /advisory_lock/i.test(code),
     mentionsListen: /\blisten\b/i.test(sql),

@@ -80,7 +80,7 @@ export function writeVirtualCatalog(preparedAtMs: number, serverVersion: number)
         return;
       end if;
       perform nextval('counterpoint.schema_changes') from pg_event_trigger_ddl_commands() where schema_name is distinct from 'pg_temp' limit 1;
-      for generator in select oid::regprocedure signature, prorettype::regtype result from pg_proc
+      for generator in select oid::regprocedure as signature, prorettype::regtype as result from pg_proc
         where tg_tag = 'CREATE EXTENSION' and probin ~ 'pgcrypto|uuid-ossp' and proname ~ '^(uuid_generate_v[14]|gen_random_)'
       loop
         execute format('create or replace function %s returns %s language sql as %L', generator.signature, generator.result,
@@ -98,7 +98,7 @@ export const isUserSchema = "nspname !~ '^(pg_|information_schema$|counterpoint$
 /** Lists the stored code, each piece as a statement that defines it again. */
 const definitionsQuery = `
   with spaces as (select oid from pg_namespace where ${isUserSchema}), tables as (select oid, relkind from pg_class where relnamespace in (table spaces))
-  select format('alter table only %s alter %I set default %s', adrelid::regclass, attname, pg_get_expr(adbin, adrelid)) definition
+  select format('alter table only %s alter %I set default %s', adrelid::regclass, attname, pg_get_expr(adbin, adrelid)) as definition
     from pg_attrdef join pg_attribute on (attrelid, attnum) = (adrelid, adnum) where adrelid in (select oid from tables)
   union all select format('alter domain %s set default %s', oid::regtype, pg_get_expr(typdefaultbin, 0)) from pg_type where typnamespace in (table spaces) and typtype = 'd'
   union all select pg_get_functiondef(oid) from pg_proc where pronamespace in (table spaces) and prokind in ('f', 'p')
