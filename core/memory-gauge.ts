@@ -42,7 +42,8 @@ export class MemoryGauge {
   }
 
   #measure(pendingBytes: number): number {
-    const freeInProcess = this.#limitBytes - this.residentBytes() - pendingBytes
+    // Reading the resident size takes several system calls.
+    const freeInProcess = Number.isFinite(this.#limitBytes) ? this.#limitBytes - this.residentBytes() - pendingBytes : this.#limitBytes
     // Young objects count too, because one collection can move them all to the old generation.
     const freeInHeap = heapCapacity - spareHeapBytes - getHeapStatistics().used_heap_size
     if (Math.min(freeInProcess, freeInHeap) < 0) this.wasHeapFull = freeInProcess >= 0

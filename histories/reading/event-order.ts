@@ -24,8 +24,6 @@ export class EventOrder {
   #latestMisnamedTime = Number.NEGATIVE_INFINITY
   /** The first event without a time. */
   #firstWithoutTime: RawEvent | null = null
-  /** Caches `timeless`, because creating an error is slow. */
-  #timeless: HistoryError | null = null
   /** The first event that is out of chronological order. */
   #firstOutOfOrder: RawEvent | null = null
 
@@ -84,13 +82,17 @@ export class EventOrder {
     return new OrderError(code, message)
   }
 
+  /** Whether every event has a time. */
+  get hasTimes(): boolean {
+    return this.#firstWithoutTime === null
+  }
+
   /** The error for the first event without a time; null if all have one. */
   get timeless(): HistoryError | null {
     if (this.#firstWithoutTime === null) return null
     const { name } = this.#firstWithoutTime.misnamed?.time ?? {}
     const remedy = name === undefined ? 'add a time to every event' : `rename ${quoted(name)} to time`
-    this.#timeless ??= this.#refuse(this.#firstWithoutTime, `found an event without a time; ${remedy}`)
-    return this.#timeless
+    return this.#refuse(this.#firstWithoutTime, `found an event without a time; ${remedy}`)
   }
 
   #addMisnamed(raw: RawEvent): void {

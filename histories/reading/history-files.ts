@@ -52,8 +52,10 @@ export interface HistoryFileSummary {
   readonly isSorted: boolean
   /** Whether no event has a process. */
   readonly isOneClient: boolean
-  /** The error for the first event without a time; null if all have one. */
-  readonly timeless: HistoryError | null
+  /** Whether every event has a time. */
+  readonly hasTimes: boolean
+  /** Returns the error for the first event without a time, or null if all have one. */
+  readonly findTimeless: () => HistoryError | null
   /** Whether every event has an index, and the indexes increase. */
   readonly hasIndexes: boolean
   /** Whether a streamed file has equal times that only sorting by index could order. */
@@ -125,8 +127,8 @@ export function openHistoryFiles(
   const listAnnotations = (): HistoryEvent[] => opens.flatMap(({ annotations }) => annotations)
   const describeClocks = (): string | null => {
     if (merged !== null) return merged.hasOneClock ? null : 'the merged files may have been timed by different clocks'
-    const { hasIndexes, timeless } = first.clients.order
-    return notes.hosts.size > 1 && !hasIndexes && timeless === null ? 'the events name several hosts' : null
+    const { hasIndexes, hasTimes } = first.clients.order
+    return notes.hosts.size > 1 && !hasIndexes && hasTimes ? 'the events name several hosts' : null
   }
   return {
     ...first,
@@ -151,7 +153,8 @@ export function openHistoryFiles(
     found: () => ({
       isSorted,
       isOneClient: isOneClient(),
-      timeless: first.clients.order.timeless,
+      hasTimes: first.clients.order.hasTimes,
+      findTimeless: () => first.clients.order.timeless,
       hasIndexes: merged === null && first.clients.order.hasIndexes,
       isOneTie: first.ties.hasTies && options.ties !== 'sequential' && hasSeveralProcesses && !hasSeveralTimes,
       severalClocks: describeClocks(),
@@ -185,8 +188,8 @@ function sumCalls(opens: readonly OpenFile[]): CallSummary {
 
 /** Warnings about reading options that had no effect on this history. Call it after all events are read. */
 export function describeUnusedReadOptions(open: HistoryFiles, { ties, timeUnit, independent, renumber }: ReadFileOptions): string[] {
-  const { timeless, hasIndexes } = open.found()
-  const hasTimes = timeless === null && open.timed
+  const { hasIndexes } = open.found()
+  const hasTimes = open.found().hasTimes && open.timed
   const whyNoTies = !hasTimes ? 'the events have no times' : hasIndexes ? 'the events are ordered by index' : 'there are no ties to break'
   return describeUnusedOptions([
     ['--ties', ties !== undefined && open.format !== 'polylin' && !open.ties.hasTies, whyNoTies],

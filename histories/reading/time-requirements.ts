@@ -154,7 +154,7 @@ function describeMissingTimes(
   if (!spec.timed && !isStaleness && !(finalStateLevels.includes(level) && quietNs > 0)) return null
   // Without times, the staleness bound counts events. A bound larger than the history must be meant as a duration.
   if (isStaleness && deltaNs !== undefined && deltaNs > 2 * operations.length) {
-    const { timeless } = found()
+    const timeless = found().findTimeless()
     if (timeless !== null) return timeless.message
   }
   const { doubtful } = times

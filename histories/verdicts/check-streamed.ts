@@ -76,9 +76,9 @@ export function checkStreamed(check: FileCheck, reopen: () => HistoryFiles, canH
     if (hasStalled(result)) return 'stalled'
   }
   const { spec, initial } = start
-  const { needsIndexOrder, hasIndexes, timeless } = open.found()
+  const { needsIndexOrder, hasIndexes, hasTimes } = open.found()
   // A field that was reported as ignored may be a timestamp too.
-  const mayBeUnsorted = !hasIndexes && (timeless === null || open.warnings.length > 0)
+  const mayBeUnsorted = !hasIndexes && (hasTimes || open.warnings.length > 0)
   if (result.verdict === 'violated' && mayBeUnsorted) requireSortedRest(reopen())
   const hasOpenTies = open.ties.hasOpenTies && result.verdict === 'violated'
   if (canHold && (needsIndexOrder || hasOpenTies)) return null
