@@ -8,7 +8,7 @@
  * `index`. The peer is then run as `HISTORY_PEER --small FAMILY FILE` on the output of `small-histories.ts`, and prints the total.
  *
  * `--custom` measures the specifications of `custom-histories.ts`, of which the peer needs its own versions. It is run as
- * `HISTORY_PEER --custom FAMILY FILE PASSES`, and prints its `PassFigures`.
+ * `HISTORY_PEER --custom FAMILY FILE PASSES`, collects its garbage only before the first pass, and prints its `PassFigures`.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -57,7 +57,7 @@ const customShapes: Readonly<Record<string, CustomShape>> = {
 /** The pass over valid histories that counts as warm. */
 const warmPass = 3
 const smokeOperations = 100
-const limitSeconds = 10
+const limitSeconds = 5
 
 const flag = { type: 'boolean', default: false } as const
 const { values, positionals } = parseArgs({ allowPositionals: true, options: { smoke: flag, small: flag, custom: flag } })

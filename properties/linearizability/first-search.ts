@@ -134,23 +134,23 @@ export class FirstSearch {
   /** The policies that remain, starting with the current one. */
   #policies: readonly CrashedPolicy[]
   /** The completed operations in call order and in return order, and the crashed ones in call order. */
-  readonly #completed: Entry[] = []
-  readonly #returns: Entry[] = []
-  readonly #crashed: Entry[] = []
+  readonly #completed: Entry[] = createList()
+  readonly #returns: Entry[] = createList()
+  readonly #crashed: Entry[] = createList()
   readonly #kinds = new Map<string, OperationKind>()
 
   /** The index of the next return, the number of completed operations called before it, and those of them that have not returned. */
   #at = 0
   #called = 0
   /** Sorted by descending return, so the last one returns next. */
-  readonly #pending: Entry[] = []
+  readonly #pending: Entry[] = createList()
   #state: Value
   /** Changes whenever the state or the path does. */
   #epoch = 0
   #used: UsedList | null = null
   /** The changes of status on the current path. An operation occurs twice if it was satisfied and later placed. */
-  readonly #trail: Entry[] = []
-  readonly #frames: Frame[] = []
+  readonly #trail: Entry[] = createList()
+  readonly #frames: Frame[] = createList()
   /** The dead ends by hash, oldest first. */
   readonly #deadEnds = new Map<number, DeadEnd>()
   #deadEndBytes = 0
@@ -162,9 +162,9 @@ export class FirstSearch {
   /** The furthest return that has been reached, the first frame there, and some other states there. */
   #furthest = -1
   #furthestFrame: Frame | null = null
-  #otherStates: Value[] = []
+  #otherStates: Value[] = createList()
   /** The trail of `#furthestFrame`. It is copied only when that frame is popped. */
-  readonly #longest: Entry[] = []
+  readonly #longest: Entry[] = createList()
   /** The length of the common prefix of `#trail` and `#longest`. */
   #commonPrefix = 0
   /** The earliest return to which the search has backtracked since it reached the furthest. */
@@ -232,7 +232,7 @@ export class FirstSearch {
     const operations = this.#operations
     const returns = this.#returns
     /** The completed operations that have not returned yet, by descending return. */
-    const open: Entry[] = []
+    const open: Entry[] = createList()
     for (let i = 0; i <= operations.length; i++) {
       const operation = i < operations.length ? (operations[i] as Operation) : null
       while (open.length > 0 && (operation === null || (open[open.length - 1] as Entry).operation.return < operation.call)) {
@@ -337,7 +337,7 @@ export class FirstSearch {
       this.#furthest = at
       this.#earliest = at
       this.#furthestFrame = frame
-      if (this.#otherStates.length > 0) this.#otherStates = []
+      if (this.#otherStates.length > 0) this.#otherStates = createList()
     } else if (at === this.#furthest) this.#addOtherState(state)
   }
 
@@ -509,7 +509,8 @@ export class FirstSearch {
 
   #addDeadEnd(): void {
     const hash = this.#hashConfiguration()
-    const statuses = this.#pending.map(({ status }) => status)
+    const statuses = new Array<number>(this.#pending.length)
+    for (let i = 0; i < statuses.length; i++) statuses[i] = (this.#pending[i] as Entry).status
     this.#deadEnds.set(hash, { at: this.#at, state: this.#state, statuses, used: this.#used, next: this.#deadEnds.get(hash) })
     this.#deadEndBytes += bytesPerRecord + 8 * statuses.length + this.#stateBytes
     ;(this.#returns[this.#at] as Entry).hasDeadEnds = true
@@ -594,6 +595,11 @@ export class FirstSearch {
     }
     return found
   }
+}
+
+/** Returns an empty list that is laid out for objects. V8 lays out `[]` for integers, and discards optimized code that meets both kinds. */
+function createList<Item>(): Item[] {
+  return [null].slice(1) as Item[]
 }
 
 function coversStatuses(statuses: readonly number[], pending: readonly Entry[]): boolean {
