@@ -95,5 +95,5 @@ describe.each(Object.entries(checkers))('%s, given a specification without flags
 
 it('a stream refuses a specification that first reads the process after its events have been dropped', { tags: 'slow' }, () => {
   const reads = Array.from({ length: 9000 }, (): Call => [0, 'read', null])
-  expect(() => checkStream(listEvents([...reads, [0, 'stamp', null]]), defineStamp('process'))).toThrow('set perProcess or timed')
+  expect(() => checkStream(listEvents([...reads, [0, 'stamp', null]]), defineStamp('process'))).toThrow('add "perProcess: true"')
 })

@@ -41,8 +41,10 @@ describe.each(named)('the linearizability searches on a %s', (_, object) => {
             expectFirst(operations, first as Operation, object, initial)
           }
           if (decision.verdict === 'violated' && algorithm === 'general') {
-            if (decision.isMinimal) expectMinimal(operations, decision.core, decision.failing as Operation, object, initial)
-            else undecidedCores++
+            const failing = decision.failing as Operation
+            // A minimal core of one operation gains an update, and loses `isMinimal`.
+            if (decision.isMinimal === false) undecidedCores++
+            else expectMinimal(operations, decision.isMinimal ? decision.core : [failing], failing, object, initial)
           }
         }
         expect(streamed(operations, object, initial)).toBe(expected)
