@@ -50,14 +50,17 @@ describe.skipIf(browserProgram === null)(`the view of a replay${browserProgram =
 
   it("opens steered nodes at their first difference, beside the model's state", async () => {
     const { header, views } = replayed('write')
+    const request = [`update ${'t'.repeat(200)} set name = '${hostile}'`, 'reply: UPDATE 1']
     const comparisons = [0, 1, 2, 3].map((of) => {
       const values = [{ name: hostile, model: '1', real: of === 3 ? '2' : '1', differs: of === 3 }]
-      return { of, text: hostile, isAllowed: of < 3, values, note: null }
+      return { of, text: hostile, isAllowed: of < 3, values, note: null, request }
     })
     const nodes = { ...(views[1] as TraceView), comparisons }
     const { page, errors, close } = await openHtml(browser, reportHtml({ header, views: [nodes, ...views] }))
     await expect.poll(() => page.locator('.comparison h2').innerText()).toBe('After step 3 of the model first difference')
     expect(await page.locator('.comparison .differs').innerText()).toContain('≠ 2')
+    expect(await page.locator('.comparison p > code').allTextContents()).toEqual(request)
+    expect(await page.locator('.comparison').evaluate((card) => card.scrollWidth - card.clientWidth)).toBe(0)
     expect(await accessibilityViolations(page)).toEqual([])
     await page.keyboard.press('Home')
     await expect.poll(() => page.locator('.comparison .differs').count()).toBe(0)
