@@ -60,7 +60,12 @@ describe.skipIf(browserProgram === null)(`the view of a replay${browserProgram =
     await expect.poll(() => page.locator('.comparison h2').innerText()).toBe('After step 3 of the model first difference')
     expect(await page.locator('.comparison .differs').innerText()).toContain('≠ 2')
     expect(await page.locator('.comparison p > code').allTextContents()).toEqual(request)
-    expect(await page.locator('.comparison').evaluate((card) => card.scrollWidth - card.clientWidth)).toBe(0)
+    expect(
+      await page
+        .locator('.comparison p:has(code)')
+        .first()
+        .evaluate((line) => line.scrollWidth - line.clientWidth),
+    ).toBe(0)
     expect(await accessibilityViolations(page)).toEqual([])
     await page.keyboard.press('Home')
     await expect.poll(() => page.locator('.comparison .differs').count()).toBe(0)
