@@ -19,7 +19,6 @@ import { handlers } from './subjects/handlers.ts'
 import { locks } from './subjects/locks.ts'
 import { objects } from './subjects/objects.ts'
 import { packages } from './subjects/packages.ts'
-import { redisWorkers } from './subjects/redis-workers.ts'
 import { replayed } from './subjects/replayed.ts'
 import { replicas } from './subjects/replicas.ts'
 import { reportedLocks, reportedObjects, reportedPrograms } from './subjects/reported.ts'
@@ -28,6 +27,7 @@ import { serviceObjects, servicePrograms } from './subjects/services.ts'
 import { stores } from './subjects/stores.ts'
 import { systems } from './subjects/systems.ts'
 import { workerCases } from './subjects/workers.ts'
+import { searchedWorkers } from './subjects/workers-searched.ts'
 import { workloads } from './subjects/workloads.ts'
 import { suiteCases } from './suite-cases.ts'
 import { listSystemCases } from './system-cases.ts'
@@ -42,7 +42,7 @@ const onNode: readonly CorpusCase[] = [
   ...systems.flatMap((subject) => listSystemCases(subject)),
   ...workloads.flatMap(listWorkloadCases),
   ...Object.entries({ ...protocols, ...stores }).flatMap(([name, protocol]) => listClusterCases(name, protocol)),
-  ...[...replicas, ...redisWorkers].flatMap(listReplicaCases),
+  ...[...replicas, ...searchedWorkers].flatMap(listReplicaCases),
   ...raftCases,
   ...replayed.flatMap(listReplayCases),
   ...workerCases,

@@ -17,6 +17,8 @@ export interface ReplicaSubject {
   readonly package?: string
   /** Whether a search takes so long that the subject gets only one seed. */
   readonly isSlow?: boolean
+  /** The runs that the fix gets, if the usual number takes too long. It must exceed the runs that find the bug. */
+  readonly fixRuns?: number
   /** The property that the bug violates; `eventual` by default. */
   readonly property?: string
   /** Matches the first line of the bug's report. */
@@ -59,7 +61,7 @@ export function listReplicaCases(subject: ReplicaSubject): CorpusCase[] {
     skipNote: subject.package === undefined ? '' : formatInstallNote(subject.package),
     isQuick: false,
     findBug: async () => countRuns(searchCluster(await subject.create(false), seed, clusterRuns.bug), isBug),
-    passFix: async () => searchCluster(await subject.create(true), seed, clusterRuns.fix),
+    passFix: async () => searchCluster(await subject.create(true), seed, subject.fixRuns ?? clusterRuns.fix),
   }))
 }
 

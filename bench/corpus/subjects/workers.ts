@@ -1,4 +1,4 @@
-/** Published job queues on a real database. A counterexample of a small model steers their unmodified workers, request by request. */
+/** Published job queues and locks on a real database. A counterexample of a small model steers their unmodified workers, request by request. */
 import { check } from 'counterpoint'
 import type { ClusterProgramOptions } from 'counterpoint/cluster'
 import { replayOnTarget } from 'counterpoint/drivers'
@@ -13,6 +13,8 @@ interface SteeredWorkers {
   readonly package: string
   readonly bug: string
   readonly skipNote: string
+  /** If the fix only omits a request of the trace, its replay is inconclusive. This matches the reason. */
+  readonly omission?: RegExp
   describe(isFixed: boolean): ClusterProgramOptions
 }
 
@@ -92,20 +94,120 @@ const subjects: readonly SteeredWorkers[] = [
       }
     },
   },
+  // https://github.com/sidequestjs/sidequest/issues/208
+  {
+    name: 'Sidequest releases a stale job that has completed',
+    package: 'sidequest',
+    bug: 'unfenced',
+    skipNote: postgresSkipNote,
+    describe: (isFixed) => {
+      const program = locateProgram('sidequest', isFixed, 'node')
+      const matchUpdate = (state: string): RegExp => new RegExp(`^update "sidequest_jobs" set "id".*?"state" = '${state}'.* where `)
+      const prepare = async (url: string): Promise<void> => {
+        const { default: Backend } = await importRelease('sidequest-postgres', isFixed, '')
+        const backend = new Backend(url)
+        await backend.migrate()
+        await backend.close()
+      }
+      return {
+        programs: { worker: program, reaper: program, db: { server: 'postgres', prepare, observe: 'select state from sidequest_jobs' } },
+        calls: { scan: { nodes: 'reaper', run: (node) => node.scan() } },
+        actions: {
+          'worker.run': { request: matchUpdate('running') },
+          'worker.complete': { request: matchUpdate('completed') },
+          'reaper.scan': 'scan',
+          'reaper.release': { request: matchUpdate('waiting'), node: 'reaper' },
+          lapse: { waitMs: 601_000 },
+        },
+        see: { real: ({ db }: Untyped) => db[0].state[0]?.state.replace('claimed', 'waiting'), model: (s) => s.job },
+      }
+    },
+  },
+  // https://github.com/actionhero/node-resque/issues/317
+  {
+    name: 'node-resque deletes a delayed job that has just been added',
+    package: 'node-resque-6',
+    bug: 'split',
+    skipNote: redisSkipNote,
+    describe: (isFixed) => {
+      const program = locateProgram('node-resque-6', isFixed, 'node')
+      const observe = (redis: Untyped): unknown => redis.llen('resque:delayed:1704067200')
+      return {
+        programs: { scheduler: program, app: program, db: { server: 'redis', observe } },
+        calls: { enqueue: { nodes: 'app', run: (node) => node.enqueue(2) } },
+        actions: {
+          'scheduler.pop': { request: /^LPOP resque:delayed/i },
+          'scheduler.popAgain': { request: /^LPOP resque:delayed/i },
+          'scheduler.count': { request: /^LLEN resque:delayed/i },
+          'scheduler.clean': { request: /DEL resque:delayed/i },
+        },
+        see: { real: ({ db }: Untyped) => db[0].state, model: (s) => s.delayed },
+      }
+    },
+  },
+  // https://github.com/swarthy/redis-semaphore/pull/177
+  {
+    name: 'redis-semaphore takes a lost lock again when it refreshes',
+    package: 'redis-semaphore',
+    bug: 'retake',
+    skipNote: redisSkipNote,
+    describe: (isFixed) => ({
+      programs: {
+        client: { ...locateProgram('redis-semaphore', isFixed, 'client'), count: 2 },
+        db: { server: 'redis', observe: (redis: Untyped) => redis.get('mutex:m') },
+      },
+      calls: { acquire: ({ mutex }) => mutex.acquire(), release: ({ mutex }) => mutex.release() },
+      actions: { refresh: { request: /pexpire/i }, lapse: { waitMs: 11_000 } },
+      see: {
+        real: ({ db, client }: Untyped) => client.findIndex(({ mutex }: Untyped) => mutex.identifier === db[0].state),
+        model: (s) => s.owner,
+      },
+    }),
+  },
+  // https://github.com/dbos-inc/dbos-transact-ts/issues/1205
+  {
+    name: 'DBOS lets a second executor finish a workflow without its message',
+    package: 'dbos-recv',
+    bug: 'silent',
+    skipNote: postgresSkipNote,
+    omission: /worker-1 has sent no request that matches .*SUCCESS/,
+    describe: (isFixed) => {
+      const program = locateProgram('dbos-recv', isFixed, 'worker')
+      const prepare = (url: string): Promise<void> => migrateDbos('dbos-recv', isFixed, url)
+      return {
+        programs: {
+          worker: { ...program, count: 2, isolate: [program.env.PACKAGE] },
+          db: { server: 'postgres', prepare, observe: 'select output from dbos.workflow_status' },
+        },
+        calls: { begin: (node) => node.begin() },
+        actions: {
+          restart: 'restart',
+          'worker.consume': { request: /SET consumed = true/ },
+          'worker.finish': { request: /UPDATE .*workflow_status.*SUCCESS/ },
+        },
+        see: { real: ({ db }: Untyped) => db[0].state[0]?.output?.match(/hello|nothing/)[0] ?? '', model: (s) => s.output },
+      }
+    },
+  },
 ]
 
-async function enqueueWorkflows(isFixed: boolean, systemDatabaseUrl: string): Promise<void> {
-  const { DBOS, DBOSClient } = await importRelease('dbos', isFixed, '')
+async function migrateDbos(release: string, isFixed: boolean, systemDatabaseUrl: string): Promise<void> {
+  const { DBOS } = await importRelease(release, isFixed, '')
   DBOS.setConfig({ name: 'app', systemDatabaseUrl, runAdminServer: false, enableOTLP: false, logLevel: 'error' })
   await DBOS.launch()
   await DBOS.shutdown()
+}
+
+async function enqueueWorkflows(isFixed: boolean, systemDatabaseUrl: string): Promise<void> {
+  await migrateDbos('dbos', isFixed, systemDatabaseUrl)
+  const { DBOSClient } = await importRelease('dbos', isFixed, '')
   const client = await DBOSClient.create({ systemDatabaseUrl })
   for (const key of ['a', 'b'])
     await client.enqueue({ workflowName: 'job', queueName: 'q', workflowID: key, queuePartitionKey: key, appVersion: 'v' })
   await client.destroy()
 }
 
-export const workerCases: readonly CorpusCase[] = subjects.map(({ name, package: release, bug, skipNote, describe }) => {
+export const workerCases: readonly CorpusCase[] = subjects.map(({ name, package: release, bug, skipNote, omission, describe }) => {
   const replay = async (isFixed: boolean): ReturnType<typeof replayOnTarget> => {
     const { default: model } = await import(new URL(`workers/${release}.mjs`, import.meta.url).href)
     return replayOnTarget(model, check(model, { bugs: [bug] }).violations[0]?.trace as Untyped, describe(isFixed))
@@ -119,7 +221,8 @@ export const workerCases: readonly CorpusCase[] = subjects.map(({ name, package:
     findBug: async () => ((await replay(false)).verdict === 'reproduced' ? 1 : null),
     passFix: async () => {
       const { verdict, reason } = await replay(true)
-      if (verdict !== 'prevented') throw new Error(reason)
+      const isOmitted = verdict === 'inconclusive' && omission?.test(reason)
+      if (verdict !== 'prevented' && !isOmitted) throw new Error(reason)
     },
   }
 })
