@@ -259,6 +259,21 @@ describe.skipIf(postgresPrograms() === null)(`a private server${postgresPrograms
     expect(result.warnings).toEqual([])
   })
 
+  it.each([
+    ['a view that reads the clock', 'table fresh', ''],
+    [
+      'a commit beside the lock of a client that then disconnects',
+      'select from item, other where n = 0',
+      "const client = await pool.connect(); await client.query('begin; lock other'); await query('update item set n = 1'); client.release(true)",
+    ],
+  ])('observes %s', async (_, observe, body) => {
+    const prepare = `${schema}; create table other as select 1; create view fresh as select where now() < '2024-01-01 00:00:05Z'`
+    const entry = createProject({ 'app.mjs': `${poolHeader}\n${body}` })('app.mjs')
+    const programs = { app: { entry }, db: { server: 'postgres', prepare, observe } }
+    const eventually = { isEmpty: ({ db }: Untyped) => db[0].state.length === 0 }
+    expect(await checkCluster({ programs, eventually, faults: [], runs: 1, quiet: true })).toMatchObject({ gaps: [] })
+  })
+
   it('shows the state to properties while the database is down, and folds idle polls', async () => {
     const source = `${poolHeader}
       setInterval(() => query('select from item where n < 0').catch(() => {}), 100)
@@ -337,7 +352,8 @@ describe.skipIf(postgresPrograms() === null)(
   () => {
     const check = (sql: string) => {
       const entry = createProject({ 'app.mjs': `${poolHeader}\nexport const claim = () => query(${JSON.stringify(sql)})` })('app.mjs')
-      const prepare = 'create table job (id int primary key, claims int); insert into job select generate_series(1, 40), 0'
+      const prepare = `create table job (id int primary key, claims int); insert into job select generate_series(1, 40), 0;
+        create function "Claim"() returns void language sql as '${claim('')}'`
       const programs = {
         app: { entry, count: 2 },
         db: { server: 'postgres', prepare, observe: 'select from job where claims > 1 or id > (select min(id) from job where id >= 100)' },
@@ -351,6 +367,7 @@ describe.skipIf(postgresPrograms() === null)(
     it.each([
       claim(''),
       `begin; ${claim('')}; commit`,
+      'select "Claim"()',
       'insert into job select 100 + 1e9 * random(), 0 where not exists (select from job where id >= 100)',
     ])('overlap, as in %s', async (sql) => {
       await expect(check(sql)).rejects.toThrow(/^isClaimedOnce is violated/)

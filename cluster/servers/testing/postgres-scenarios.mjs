@@ -108,6 +108,42 @@ export const scenarios = {
     return [await Promise.all(waiters.map(({ result }) => result)), await readAll(a)]
   }),
 
+  'two waiters, of which a commit wakes only the second': withClients(async (a, b, c) => {
+    await a.query('select pg_advisory_lock(1)')
+    const follower = await block(a, b, 'select pg_advisory_lock(1)')
+    await a.query('begin; update item set n = 1 where id = 1')
+    const { result } = await block(a, c, 'update item set n = n + 1 where id = 1 returning n')
+    await a.query('commit')
+    return [await result, await a.end(), await follower.result]
+  }),
+
+  'two waiters, of which the first then waits for the second': withClients(async (a, b, c) => {
+    await a.query('begin; update item set n = 1 where id < 3')
+    await c.query('begin; update item set n = 1 where id = 3')
+    const first = await block(a, b, 'select n from item where id <> 2 order by id for update')
+    const second = await block(a, c, 'update item set n = 2 where id = 2')
+    await a.query('commit')
+    await second.result.then(() => c.query('commit'))
+    return first.result
+  }),
+
+  'a notification of a transaction that commits after a younger one': withClients(async (a, b, c, listener) => {
+    await listener.query('listen jobs')
+    const heard = once(listener, 'notification')
+    await a.query('begin; update item set n = 1 where id = 1')
+    await block(a, b, "update item set n = 2 where id = 1 returning pg_notify('jobs', 'late')")
+    await c.query('update item set n = 3 where id = 3')
+    await a.query('commit')
+    await readAll(c)
+    return (await heard)[0].payload
+  }),
+
+  'a commit that sleeps': withClients(async (a) => {
+    await a.query(`create function nap() returns trigger language plpgsql as 'begin perform pg_sleep(0.01); return null; end';
+      create constraint trigger nap after update on item initially deferred for each row execute function nap()`)
+    return settle(a.query('update item set n = 1 returning id'))
+  }),
+
   'a serialization failure, NOWAIT and SKIP LOCKED': withClients(async (a, b) => {
     await a.query('begin; update item set n = 1 where id = 1')
     const results = [

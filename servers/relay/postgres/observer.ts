@@ -4,12 +4,15 @@ import { badOption, thrownText } from '../../../core/errors.ts'
 import { parseLosslessJson } from '../../../core/lossless-json.ts'
 import type { ScratchDatabase } from './scratch-database.ts'
 import { quoteLiteral, readsClock, replaceClockKeywords } from './statements.ts'
-import { formatClockSetting } from './virtual-catalog.ts'
+import { formatClockSetting, isUserSchema } from './virtual-catalog.ts'
 
 const int8Type = 20
 /** The SQLSTATEs of a missing table, schema and column. The nodes may still create those. */
 const missingCodes: readonly string[] = ['42P01', '3F000', '42703']
 const lockTimeoutCode = '55P03'
+/** Lists the views and the functions of the user's, any of which may read the clock. */
+const storedNamesQuery = `select lower(name) "name" from pg_namespace n join (select relname, relnamespace from pg_class where relkind = 'v'
+  union all select proname, pronamespace from pg_proc where probin is null and prokind = 'f') stored (name, space) on space = n.oid where ${isUserSchema}`
 
 export class PostgresObserver {
   /** Whether anything may have been committed since the last query. */
@@ -17,7 +20,7 @@ export class PostgresObserver {
   readonly #database: ScratchDatabase
   readonly #context: string
   readonly #sql: string
-  readonly #readsClock: boolean
+  #readsClock = false
   #client: Client | undefined
   #rows: unknown[] = []
   #dateMs = 0
@@ -27,8 +30,7 @@ export class PostgresObserver {
   constructor(database: ScratchDatabase, context: string, sql: string) {
     this.#database = database
     this.#context = context
-    this.#sql = replaceClockKeywords(sql)
-    this.#readsClock = readsClock(sql)
+    this.#sql = sql
   }
 
   /** Must be called whenever the database has been created. */
@@ -42,6 +44,9 @@ export class PostgresObserver {
       ['default_transaction_read_only', 'on'],
     ]
     await this.#client.query(`select ${settings.map((setting) => `set_config(${setting.map(quoteLiteral)}, false)`)}`)
+    const { rows } = await this.#client.query<{ name: string }>(storedNamesQuery)
+    const words = new Set(this.#sql.toLowerCase().match(/\w+/g))
+    this.#readsClock = readsClock(this.#sql) || rows.some(({ name }) => words.has(name))
   }
 
   isStaleAt(dateMs: number): boolean {
@@ -58,7 +63,7 @@ export class PostgresObserver {
     this.#dateMs = dateMs
     this.isStale = false
     try {
-      const results = await client.query({ text: `${formatClockSetting(nowUs, nowUs)}; ${this.#sql}`, types })
+      const results = await client.query({ text: `${formatClockSetting(nowUs, nowUs)}; ${replaceClockKeywords(this.#sql)}`, types })
       this.#rows = ([results].flat().at(-1) as QueryResult).rows
       this.#error = null
     } catch (error) {

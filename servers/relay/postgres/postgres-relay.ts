@@ -3,7 +3,8 @@
  *
  * At most one backend may run at a time, or the operating system would decide the outcome. A statement that meets a lock waits on the server,
  * and the commit that releases the lock wakes it. If one commit woke several statements, they would race. So a statement that would be woken
- * together with another is *parked*: it is cancelled and undone, and runs again once the other has ended. To its client, that is a delay.
+ * together with another is *parked*: it is cancelled and undone, and runs again whenever a session that has held it up moves on. To its
+ * client, that is a delay.
  *
  * The server's own timers are switched off. The relay ends sleeps, timeouts and deadlocks in virtual time.
  */
@@ -34,8 +35,8 @@ interface Wait {
   readonly sleeps: number
   /** Cancels the timer that ends the sleep or looks for a deadlock. */
   readonly cancel: () => void
-  /** If the statement is parked, the session whose statement must end first. */
-  parkedBehind?: PostgresSession | undefined
+  /** It is absent if the statement waits on the server. A parked statement is `due` once a blocker may have released its lock. */
+  parking?: 'parked' | 'due' | undefined
 }
 
 /** @throws UserError `bad-option` if the server cannot be used, or `prepare` fails */
@@ -71,7 +72,7 @@ class PostgresRelay implements Relay, SessionHost {
   /** The date at the latest `readTime`, and its result. */
   #time: { dateMs: number; us: number } = { dateMs: 0, us: 0 }
   /** The latest known result of `PostgresSession.finish`. */
-  #finishedCount = ''
+  #snapshot = ''
   /** Whether a commit may have sent notifications that the listeners have yet to receive. */
   #mayHaveNotified = false
   #onIdle: (() => void) | undefined
@@ -144,9 +145,9 @@ class PostgresRelay implements Relay, SessionHost {
     if (wait === undefined) return
     session.interruption = reason
     await this.#publishTime()
-    if (wait.parkedBehind === undefined) await this.#cancel([session])
+    if (wait.parking === undefined) await this.#cancel([session])
     else session.failNext()
-    wait.parkedBehind = undefined
+    wait.parking = undefined
     await this.settle()
   }
 
@@ -225,7 +226,7 @@ class PostgresRelay implements Relay, SessionHost {
 
   /** Parked statements have arrived before any other that is ready. */
   #findReady(): PostgresSession | undefined {
-    for (const [session, { parkedBehind }] of this.#waits) if (parkedBehind !== undefined && !this.#waits.has(parkedBehind)) return session
+    for (const [session, { parking }] of this.#waits) if (parking === 'due') return session
     for (const session of this.#sessions) if (session.queue.length > 0 && !session.isRunning && !this.#waits.has(session)) return session
     return undefined
   }
@@ -249,6 +250,10 @@ class PostgresRelay implements Relay, SessionHost {
   }
 
   async #closeSession(session: PostgresSession): Promise<void> {
+    // Its locks may have kept the observer from seeing the commits of others.
+    if (session.mayHoldLocks) this.#noteCommit('unknown')
+    this.#endWait(session)
+    this.#unparkBehind(session)
     session.abandon()
     session.cleanLink()
     await this.#review(pollMs.unlikely)
@@ -264,7 +269,7 @@ class PostgresRelay implements Relay, SessionHost {
     const rivals = others.filter((other) => other.isRunning && this.#waits.get(other)?.blockers.includes(this.#controlPid) === false)
     const watchesCommits = this.#observer !== undefined || others.some(({ isListening }) => isListening)
     const earlier = this.#waits.get(session)
-    if (earlier !== undefined) earlier.parkedBehind = undefined
+    if (earlier !== undefined) earlier.parking = undefined
     session.begin(batch, { mayUndo: rivals.length > 0, watchesCommits, commitMs: this.clock.isSteered ? 0 : this.#commitMs })
     await this.#review(others.some(({ mayHoldLocks }) => mayHoldLocks) ? pollMs.likely : pollMs.unlikely)
     const wait = this.#waits.get(session)
@@ -272,12 +277,16 @@ class PostgresRelay implements Relay, SessionHost {
     const sharesWakeUp = (rival: PostgresSession): boolean =>
       this.#waits.has(rival) &&
       [rival.link?.pid, ...(this.#waits.get(rival)?.blockers ?? [])].some((pid) => wait?.blockers.includes(pid as number))
-    const rival = session.isUndoable ? rivals.find(sharesWakeUp) : undefined
-    if (wait === undefined || rival === undefined) return
+    if (wait === undefined || !session.isUndoable || !rivals.some(sharesWakeUp)) return
     await this.#cancel([session])
     session.undo()
-    wait.parkedBehind = rival
     await this.#review(pollMs.likely)
+    wait.parking = 'parked'
+  }
+
+  /** Lets the parked statements that a session has held up try again. */
+  #unparkBehind({ link }: PostgresSession): void {
+    for (const wait of this.#waits.values()) if (wait.parking && wait.blockers.includes(link?.pid as number)) wait.parking = 'due'
   }
 
   /** Waits until the server is quiet. Then answers the statements that have ended, and starts the timers of those that wait. */
@@ -289,16 +298,18 @@ class PostgresRelay implements Relay, SessionHost {
       if (pids !== undefined) this.#updateWait(session, pids)
       else {
         this.#endWait(session)
-        if (!session.advanceCommit()) this.#noteCommit(session.finish())
+        if (session.advanceCommit()) continue
+        this.#noteCommit(session.finish())
+        this.#unparkBehind(session)
       }
     }
     // A session may have committed, or released a savepoint.
     if (this.#links.some((link) => link.isBusy && !blockers.has(link))) await this.#review(firstPollMs)
   }
 
-  #noteCommit(finishedCount: string): void {
-    if (finishedCount === 'same' || (finishedCount !== 'unknown' && finishedCount === this.#finishedCount)) return
-    this.#finishedCount = finishedCount
+  #noteCommit(snapshot: string): void {
+    if (snapshot === 'same' || (snapshot !== 'unknown' && snapshot === this.#snapshot)) return
+    this.#snapshot = snapshot
     this.#mayHaveNotified = true
     if (this.#observer !== undefined) this.#observer.isStale = true
   }
@@ -308,6 +319,7 @@ class PostgresRelay implements Relay, SessionHost {
     const earlier = this.#waits.get(session)
     if (earlier?.sleeps === sleepsMs.length && String(earlier.blockers) === String(blockers)) return
     earlier?.cancel()
+    this.#unparkBehind(session)
     const isAsleep = blockers.includes(this.#controlPid)
     const cancel = isAsleep
       ? this.clock.startTimer(sleepsMs.at(-1) as number, 'of pg_sleep', () => this.#wake(session))

@@ -33,7 +33,7 @@ export interface SessionHost {
   terminate(session: PostgresSession, reason: Interruption): Promise<void>
 }
 
-/** What the relay needs to know of the execution of a batch. */
+/** The relay's requirements for the execution of a batch. */
 export interface AttemptPlan {
   /** Whether it may have to be undone, because another statement is waiting. */
   readonly mayUndo: boolean
@@ -51,7 +51,7 @@ interface Attempt {
   readonly isUndoable: boolean
   /** Whether the exchange ends with a Sync of the relay's, whose reply the client must not get. */
   readonly hasOwnSync: boolean
-  /** The query of the number of finished transactions that follows the batch, if there is one. */
+  /** The query of the server's snapshot that follows the batch, if there is one. */
   readonly watch: Exchange | undefined
   readonly slow?: { readonly commit: SlowCommit; readonly delayMs: number } | undefined
 }
@@ -115,7 +115,8 @@ export class PostgresSession {
 
   /** The durations in milliseconds of the sleeps that the running statement has begun. */
   get sleepsMs(): number[] {
-    const notices = this.#attempt?.exchange.reply.filter(isSleepNotice) ?? []
+    const { exchange, slow } = this.#attempt ?? {}
+    const notices = [exchange, slow?.commit.ending].flatMap((one) => one?.reply.filter(isSleepNotice) ?? [])
     return notices.map(({ bytes }) => 1000 * Number.parseFloat(bytes.toString('latin1', bytes.indexOf(sleepNotice) + sleepNotice.length)))
   }
 
@@ -169,7 +170,7 @@ export class PostgresSession {
     const isUndoable = hasSavepoint || (isWhole && status === 'I' && !batch.mentions(({ commitsEarly }) => commitsEarly))
     const commit = commitMs > 0 && isWhole && status === 'I' ? SlowCommit.plan(batch) : undefined
     const isWatched = watchesCommits && isWhole && status === 'I' && !batch.mentions(({ mayOpen }) => mayOpen)
-    const watch = isWatched ? createQuery('select txid_snapshot_xmax(txid_current_snapshot())') : undefined
+    const watch = isWatched ? createQuery('select txid_current_snapshot()') : undefined
     const exchanges = this.#prelude
     if (runsStatement) {
       const nowUs = this.#host.readTime()
@@ -241,7 +242,7 @@ export class PostgresSession {
 
   /**
    * Gives the client the reply of the running batch, which has ended.
-   * @returns the number of transactions that the server has finished, `unknown` if it may have grown, or `same` if it cannot have
+   * @returns the server's snapshot, which every commit changes; or `unknown` if it may have changed, or `same` if it cannot have
    */
   finish(): string {
     const link = this.link as ServerLink

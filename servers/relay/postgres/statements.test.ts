@@ -17,14 +17,20 @@ it.each([
   'update settings set lock_timeout = 5',
   "insert into log values ('x; drop role admin')",
   'create user mapping for public server s',
+  'grant select on job to app; revoke all on schema public from app',
+  'select case when a then comment else revoke end from job',
+  "do $$ begin execute format('grant %s on job to app', 'select'); end $$",
 ])('leaves %s alone', (sql) => expect(analyzeStatement(sql)).toMatchObject({ rewritten: sql, forbidden: undefined }))
 
 it.each([
   'drop database app',
+  'grant pg_read_all_data to "app"',
+  'REVOKE CONNECT ON DATABASE app FROM public',
+  "comment on role app is ''",
   "do $$ begin execute format('create role %I', 'x'); end $$",
   'select 1; /* ! */ ALTER SYSTEM reset all',
   'do $$ begin if true then create user x; end if; end $$',
-])('forbids %s', (sql) => expect(analyzeStatement(sql).forbidden).toMatch(/^[A-Z]+ [A-Z]+$/))
+])('forbids %s', (sql) => expect(analyzeStatement(sql).forbidden).toMatch(/^[A-Z]+( [A-Z]+)*$/))
 
 it('keeps a local timeout until the transaction ends, and resets one to its value at the login', () => {
   const timeouts = new SessionTimeouts()

@@ -50,8 +50,9 @@ const clockReads = new RegExp(
   'gi',
 )
 const timeoutWrites = new RegExp(String.raw`(${start}(?:set(?:\s+(?:local|session))?|reset)\s+|\bset_config\s*\(\s*')(${names})\b`, 'gi')
+/** A `GRANT` or `REVOKE` without `ON` changes the members of a role. */
 const forbiddenCommands =
-  /(?:^|;|\$\w*\$|\b(?:begin|then|else|loop))\s*((?:create|alter|drop)\s+(?:role|user(?!\s+mapping)|group|tablespace|system|subscription)|(?:alter|drop)\s+database|prepare\s+transaction|reassign\s+owned|drop\s+owned)\b/i
+  /(?:^|;|\$\w*\$|\b(?:begin|then|else|loop))\s*((?:grant|revoke)(?=\s(?:(?!\b(?:on|end)\b)[^;])*\b(?:to|from|on\s+(?:database|tablespace|parameter))\b)|comment\s+on\s+(?:database|tablespace|role)|(?:create|alter|drop)\s+(?:role|user(?!\s+mapping)|group|tablespace|system|subscription)|(?:alter|drop)\s+database|prepare\s+transaction|reassign\s+owned|drop\s+owned)\b/i
 /** Matches the first string of an `EXECUTE` in a block, and captures its text. */
 const dynamicStatements = /\bexecute\s+(?:format\s*\(\s*)?'([\w\s]*)[^']*'/gi
 const timeoutValues = new RegExp(
@@ -81,6 +82,7 @@ export function analyzeStatement(sql: string): Statement {
     .replace(/(\$\w*\$).*?\1/gs, '')
     .split(';')
     .flatMap((part) => /\w+/.exec(part)?.[0].toLowerCase() ?? [])
+  const withNames = sql.replace(opaqueParts, (part) => (part.startsWith('"') ? 'name' : ' '))
   const head = /^(.*);\s*(?:commit|end)[\s;]*$/is.exec(rewritten)?.[1]
   const isTransaction = verbs[0] === 'begin' && !verbs.slice(1, -1).some((verb) => /^(commit|end|rollback|abort|copy)$/.test(verb))
   const statement = {
@@ -89,13 +91,13 @@ export function analyzeStatement(sql: string): Statement {
     forbidden: forbiddenCommands
       .exec(sql.replace(dynamicStatements, ';$1;').replace(opaqueParts, ' '))?.[1]
       ?.toUpperCase()
-      .replace(/\s+/, ' '),
+      .replace(/\s+/g, ' '),
     isControl: /^\s*(begin|commit|rollback)\b[^;]*;?\s*$/i.test(code),
     mayOpen: /\b(begin|start|copy)\b/i.test(code),
     fitsSavepoint: !/(^|;)\s*(savepoint|release|rollback|abort|commit|end|set|copy)\b/i.test(code),
     commitsEarly: /;\s*(commit|end)\s*;\s*\S/i.test(code),
     fitsTransaction: verbs.every((verb) => transactionalVerbs.test(verb)) && !/\b(concurrently|database)\b/i.test(code),
-    mayWrite: /\b(insert|update|delete|merge|create|alter|drop|share)\b|[\w\s]\(/i.test(code.replace(commonParentheses, '')),
+    mayWrite: /\b(insert|update|delete|merge|create|alter|drop|share)\b|[\w\s]\(/i.test(withNames.replace(commonParentheses, '')),
     uncommitted: isTransaction ? head : undefined,
     mentionsTimeout: /_timeout|(reset|discard)\s+all/i.test(sql),
     mentionsAdvisoryLock: /advisory_lock/i.test(code),
