@@ -274,6 +274,20 @@ describe.skipIf(postgresPrograms() === null)(`a private server${postgresPrograms
     expect(await checkCluster({ programs, eventually, faults: [], runs: 1, quiet: true })).toMatchObject({ gaps: [] })
   })
 
+  it.each(["state = 'idle in transaction'", 'datname = current_database() and pid <> pg_backend_pid()'])(
+    'ends the sessions that a node terminates where %s',
+    async (condition) => {
+      const source = `${poolHeader}
+        export const errors = []
+        const victim = (await pool.connect()).on('error', ({ code }) => errors.push(code))
+        await victim.query('begin; create temp table t as table pg_proc')
+        await query("select bool_or(pg_terminate_backend(pid)) from pg_stat_activity where ${condition}")`
+      const programs = { app: { entry: createProject({ 'app.mjs': source })('app.mjs') }, db: { server: 'postgres', observe: 'select' } }
+      const eventually = { isTold: ({ app }: Untyped) => app[0]?.errors[0] === '57P01' }
+      expect(await checkCluster({ programs, eventually, faults: [], runs: 10, quiet: true })).toMatchObject({ gaps: [], warnings: [] })
+    },
+  )
+
   it('shows the state to properties while the database is down, and folds idle polls', async () => {
     const source = `${poolHeader}
       setInterval(() => query('select from item where n < 0').catch(() => {}), 100)

@@ -77,7 +77,10 @@ export const scenarios = {
   ]),
 
   'the settings of a login': withClients(
-    async (a) => settle(a.query("select current_setting('application_name') a, current_setting('search_path') b")),
+    async (a) => {
+      const read = () => settle(a.query("select current_setting('application_name') a, current_setting('search_path') b"))
+      return [await read(), await a.query('discard all').then(read), await a.query('set search_path = public; reset all').then(read)]
+    },
     { application_name: "it's me", options: '-c search_path=other,public' },
   ),
 
@@ -173,6 +176,27 @@ export const scenarios = {
     await first.result
     await b.query('select pg_advisory_unlock(1)')
     return [await second.result, await settle(b.query('select pg_try_advisory_lock(1)'))]
+  }),
+
+  'a waiter that has already taken an advisory lock': withClients(async (a, b, c) => {
+    await a.query('select pg_advisory_lock(1), pg_advisory_lock(3)')
+    await block(a, b, 'select pg_advisory_lock(1)')
+    const { result } = await block(a, c, 'select pg_advisory_lock(2), pg_advisory_lock(3)')
+    await a.query('select pg_advisory_unlock_all()')
+    await result.then(() => c.query('select pg_advisory_unlock(2)'))
+    return settle(a.query('select pg_try_advisory_lock(2)'))
+  }),
+
+  'terminated sessions': withClients(async (a, b, c) => {
+    const ended = [a, b].map((client) => once(client, 'error').then(([error]) => error.code))
+    await a.query('begin; update item set n = 1')
+    const { result } = await block(c, b, 'update item set n = n + 2 returning n')
+    await c.query('select pg_terminate_backend($1)', [a.processID])
+    const results = [await result, await ended[0]]
+    await c.query(
+      "select pg_terminate_backend(pid) from pg_stat_activity where datname = current_database() and pid <> pg_backend_pid() and backend_type = 'client backend'",
+    )
+    return [...results, await ended[1], await settle(c.query('select pg_sleep(0.01)'))]
   }),
 
   timeouts: withClients(async (a, b, c) => {

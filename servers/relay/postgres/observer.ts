@@ -4,7 +4,7 @@ import { badOption, thrownText } from '../../../core/errors.ts'
 import { parseLosslessJson } from '../../../core/lossless-json.ts'
 import type { ScratchDatabase } from './scratch-database.ts'
 import { quoteLiteral, readsClock, replaceClockKeywords } from './statements.ts'
-import { formatClockSetting, isUserSchema } from './virtual-catalog.ts'
+import { formatClockSetting, isUserSchema, relayName } from './virtual-catalog.ts'
 
 const int8Type = 20
 /** The SQLSTATEs of a missing table, schema and column. The nodes may still create those. */
@@ -39,6 +39,7 @@ export class PostgresObserver {
     // The server is quiet during a query, so a lock that it meets would never be released.
     const settings = [
       ...this.#database.settings,
+      ['application_name', relayName],
       ['statement_timeout', '0'],
       ['lock_timeout', '5'],
       ['default_transaction_read_only', 'on'],

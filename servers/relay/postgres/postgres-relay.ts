@@ -18,7 +18,7 @@ import { PostgresObserver } from './observer.ts'
 import { type PostgresRequest, RequestSplitter } from './requests.ts'
 import { type PostgresRelayOptions, ScratchDatabase } from './scratch-database.ts'
 import { type Interruption, PostgresSession, type SessionHost } from './session.ts'
-import { sleepLockKey } from './virtual-catalog.ts'
+import { relayName, sleepLockKey } from './virtual-catalog.ts'
 
 /** PostgreSQL's default for the time after which a waiting statement looks for a deadlock, once. */
 const deadlockTimeoutMs = 1000
@@ -186,6 +186,7 @@ class PostgresRelay implements Relay, SessionHost {
   async #connect(): Promise<void> {
     this.#links = []
     this.#control = await this.#database.connect()
+    await this.#control.query(`set application_name = '${relayName}'`)
     this.#controlPid = Reflect.get(this.#control, 'processID')
     await this.#observer?.connect()
   }
@@ -250,10 +251,7 @@ class PostgresRelay implements Relay, SessionHost {
   }
 
   async #closeSession(session: PostgresSession): Promise<void> {
-    // Its locks may have kept the observer from seeing the commits of others.
-    if (session.mayHoldLocks) this.#noteCommit('unknown')
-    this.#endWait(session)
-    this.#unparkBehind(session)
+    this.#forget(session)
     session.abandon()
     session.cleanLink()
     await this.#review(pollMs.unlikely)
@@ -272,6 +270,7 @@ class PostgresRelay implements Relay, SessionHost {
     if (earlier !== undefined) earlier.parking = undefined
     session.begin(batch, { mayUndo: rivals.length > 0, watchesCommits, commitMs: this.clock.isSteered ? 0 : this.#commitMs })
     await this.#review(others.some(({ mayHoldLocks }) => mayHoldLocks) ? pollMs.likely : pollMs.unlikely)
+    if (batch.mentions(({ mentionsTermination }) => mentionsTermination)) await this.#awaitLostLinks()
     const wait = this.#waits.get(session)
     // The second statement that wants a row waits for the first, which lets it go as soon as it wakes.
     const sharesWakeUp = (rival: PostgresSession): boolean =>
@@ -282,6 +281,23 @@ class PostgresRelay implements Relay, SessionHost {
     session.undo()
     await this.#review(pollMs.likely)
     wait.parking = 'parked'
+  }
+
+  /** Waits until the links of the backends that a statement has terminated are closed. */
+  async #awaitLostLinks(): Promise<void> {
+    const { rows } = await this.#control.query<{ pid: number }>('select pid from pg_stat_activity')
+    for (const link of this.#links)
+      while (!link.isLost && !rows.some(({ pid }) => pid === link.pid)) await this.#awaitIdleLink(pollMs.unlikely)
+    for (const session of this.#sessions) if (session.link?.isLost) this.#forget(session)
+    await this.#review(pollMs.likely)
+  }
+
+  /** Treats a session as neither waiting nor holding a lock. */
+  #forget(session: PostgresSession): void {
+    // Its locks may have kept the observer from seeing the commits of others.
+    if (session.mayHoldLocks) this.#noteCommit('unknown')
+    this.#endWait(session)
+    this.#unparkBehind(session)
   }
 
   /** Lets the parked statements that a session has held up try again. */

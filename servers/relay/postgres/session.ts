@@ -81,6 +81,8 @@ export class PostgresSession {
   #attempt: Attempt | undefined
   /** The state between two Syncs: `open` after a Flush, `failed` while the server skips messages, and `copying` while it awaits data. */
   #phase: 'ready' | 'open' | 'failed' | 'copying' = 'ready'
+  /** The calls that apply the settings of the login. The server does not know them as defaults. */
+  #loginCalls: readonly string[] = []
   #transactionUs = 0
   #usesAdvisoryLocks = false
   #hasEnded = false
@@ -131,10 +133,10 @@ export class PostgresSession {
    */
   logIn(link: ServerLink, settings: ReadonlyMap<string, string>, seed: number): (parameters: ReadonlyMap<string, string>) => void {
     this.link = link
-    const calls = [...settings].flatMap(([name, value]) =>
+    this.#loginCalls = [...settings].flatMap(([name, value]) =>
       this.#timeouts.setInitial(name, value) ? [] : `set_config(${quoteLiteral(name)}, ${quoteLiteral(value)}, false)`,
     )
-    const query = createQuery(`select ${[`setseed(${seed})`, ...calls]}`)
+    const query = createQuery(`select ${[`setseed(${seed})`, ...this.#loginCalls]}`)
     // A login that cannot fail saves its round trip.
     const isPlain = [...settings].every(
       ([name, value]) => name === 'application_name' || (name === 'client_encoding' && /utf-?8/i.test(value)),
@@ -166,8 +168,10 @@ export class PostgresSession {
     const hasOwnSync = isFlushed && isReady && messages.every(({ type }) => !'BE'.includes(type))
     const runsStatement = isReady && executed.length > 0 && status !== 'E'
     const isWhole = runsStatement && !isFlushed
-    const hasSavepoint = mayUndo && isWhole && status === 'T' && !batch.mentions(({ fitsSavepoint }) => !fitsSavepoint)
-    const isUndoable = hasSavepoint || (isWhole && status === 'I' && !batch.mentions(({ commitsEarly }) => commitsEarly))
+    const mentionsAdvisoryLock = batch.mentions((statement) => statement.mentionsAdvisoryLock)
+    const isRevertible = isWhole && !mentionsAdvisoryLock
+    const hasSavepoint = mayUndo && isRevertible && status === 'T' && !batch.mentions(({ fitsSavepoint }) => !fitsSavepoint)
+    const isUndoable = hasSavepoint || (isRevertible && status === 'I' && !batch.mentions(({ commitsEarly }) => commitsEarly))
     const commit = commitMs > 0 && isWhole && status === 'I' ? SlowCommit.plan(batch) : undefined
     const isWatched = watchesCommits && isWhole && status === 'I' && !batch.mentions(({ mayOpen }) => mayOpen)
     const watch = isWatched ? createQuery('select txid_current_snapshot()') : undefined
@@ -188,7 +192,7 @@ export class PostgresSession {
     this.#attempt = { batch, exchange, hasSavepoint, isUndoable, hasOwnSync, watch, slow: commit && { commit, delayMs: commitMs } }
     this.endedSleeps = 0
     this.isListening ||= batch.mentions(({ mentionsListen }) => mentionsListen)
-    this.#usesAdvisoryLocks ||= batch.mentions(({ mentionsAdvisoryLock }) => mentionsAdvisoryLock)
+    this.#usesAdvisoryLocks ||= mentionsAdvisoryLock
     if (batch.mentions(({ mentionsTimeout }) => mentionsTimeout)) this.#timeouts.apply(batch.describe()?.shown ?? '')
     this.#stopTimeouts('idle_in_transaction_session_timeout', 'idle_session_timeout')
   }
@@ -255,6 +259,8 @@ export class PostgresSession {
     const last = exchange.reply.at(-1)?.type
     if (last !== undefined) this.#phase = ({ Z: 'ready', E: 'failed', G: 'copying' } as const)[last] ?? 'open'
     if (hasSavepoint && link.status === 'T') link.send([createQuery('release counterpoint')])
+    const hasReset = last === 'Z' && batch.mentions(({ resetsSettings }) => resetsSettings) && !messages.some(({ type }) => type === 'E')
+    if (hasReset) link.send([createQuery(`select ${this.#loginCalls}`)])
     if (!this.#hasEnded) this.#reply(batch, messages)
     this.#stopTimeouts('statement_timeout', 'lock_timeout')
     if (this.isIdle) {

@@ -10,6 +10,8 @@ import { quoteLiteral, replaceClockKeywords } from './statements.ts'
 
 /** The first key of the advisory lock on which a session sleeps. The second is its process ID. */
 export const sleepLockKey = 0x636f756e
+/** The `application_name` of the relay's own connections, which no node can end. */
+export const relayName = 'counterpoint relay'
 /** Begins the notice with which a session announces the seconds for which it sleeps. */
 export const sleepNotice = 'counterpoint sleeps '
 
@@ -34,7 +36,7 @@ export function writeVirtualCatalog(preparedAtMs: number, serverVersion: number)
     `create or replace function pg_catalog.${signature} returns ${returns} language sql as $f$ select ${body} $f$;`
   const replace = (signature: string, returns: string, body: string): string => rename(signature) + define(signature, returns, body)
   const keywordTypes = { current_timestamp: 'timestamptz', localtimestamp: 'timestamp', current_time: 'timetz', localtime: 'time' }
-  const isOurs = 'exists (select from pg_stat_activity where pid = $1 and datname = current_database())'
+  const isOurs = `exists (select from pg_stat_activity where pid = $1 and datname = current_database() and application_name <> '${relayName}')`
   return `
     create schema counterpoint;
     grant usage on schema counterpoint to public;
@@ -71,7 +73,13 @@ export function writeVirtualCatalog(preparedAtMs: number, serverVersion: number)
     ${define('pg_sleep_until(timestamptz)', 'void', 'pg_sleep_for($1 - clock_timestamp())')}
     ${replace('pg_cancel_backend(int)', 'boolean', `case when ${isOurs} then real_pg_cancel_backend($1) else false end`)}
     ${rename(serverVersion >= 140_000 ? 'pg_terminate_backend(int, int8)' : 'pg_terminate_backend(int)')}
-    ${define('pg_terminate_backend(int, int8 default 0)', 'boolean', `case when ${isOurs} then real_pg_terminate_backend($1) else false end`)}
+    -- It waits for the end of the session, which would otherwise come at a real time.
+    create function pg_catalog.pg_terminate_backend(int, int8 default 0) returns boolean language plpgsql strict as $f$ begin
+      if not ${isOurs} then return false; end if;
+      perform real_pg_terminate_backend($1);
+      while ${isOurs} loop perform real_pg_sleep(0.001), pg_stat_clear_snapshot(); end loop;
+      return true;
+    end $f$;
     create function counterpoint.note_change() returns event_trigger language plpgsql security definer as $f$
     declare generator record;
     begin
