@@ -28,6 +28,15 @@ export function readVariables(f: Closure): Readonly<Record<string, unknown>> {
   }
 }
 
+/** Returns `undefined` for a variable whose declaration has not run yet. Newer versions of V8 throw when it is read. */
+function readVariable(scope: Readonly<Record<string, unknown>>, name: string): unknown {
+  try {
+    return scope[name]
+  } catch {
+    return undefined
+  }
+}
+
 export class ClosureInspector {
   readonly #session: Session
   /** The object through which values pass to and from the inspector, which itself returns only their IDs. */
@@ -72,7 +81,9 @@ export class ClosureInspector {
     if (objectId === undefined) return []
     this.#callOnBox('function (scopes) { this.value = scopes }', [{ objectId }])
     const scopes = Array.from(this.#box.value as ArrayLike<{ readonly object: Record<string, unknown> }>)
-    return scopes.slice(0, -1).map(({ object }) => object)
+    return scopes
+      .slice(0, -1)
+      .map(({ object }) => Object.fromEntries(Object.keys(object).map((name) => [name, readVariable(object, name)])))
   }
 
   /** Returns the private fields of an object, or `null` if they cannot be read, as when a class and its parent both have `#size`. */
