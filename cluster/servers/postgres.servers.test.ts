@@ -261,6 +261,7 @@ describe.skipIf(postgresPrograms() === null)(`a private server${postgresPrograms
 
   it.each([
     ['a view that reads the clock', 'table fresh', ''],
+    ['such a view that a node creates', 'table later', "await query('create view later as table fresh')"],
     [
       'a commit beside the lock of a client that then disconnects',
       'select from item, other where n = 0',

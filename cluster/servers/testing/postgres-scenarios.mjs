@@ -79,7 +79,10 @@ export const scenarios = {
   'the settings of a login': withClients(
     async (a) => {
       const read = () => settle(a.query("select current_setting('application_name') a, current_setting('search_path') b"))
-      return [await read(), await a.query('discard all').then(read), await a.query('set search_path = public; reset all').then(read)]
+      const results = [await read()]
+      for (const sql of ['discard all', 'set search_path = public; reset all', "set application_name = 'b'; reset search_path"])
+        results.push(await a.query(sql).then(read))
+      return results
     },
     { application_name: "it's me", options: '-c search_path=other,public' },
   ),
@@ -128,6 +131,12 @@ export const scenarios = {
     await a.query('commit')
     await second.result.then(() => c.query('commit'))
     return first.result
+  }),
+
+  'a failed statement, which releases the locks of its transaction at once': withClients(async (a, b) => {
+    await a.query('begin; update item set n = 1 where id = 1')
+    const { result } = await block(a, b, 'update item set n = n + 2 where id = 1 returning n')
+    return [await settle(a.query('select 1 / 0')), await result, await settle(a.query('select 1')), await settle(a.query('rollback'))]
   }),
 
   'a notification of a transaction that commits after a younger one': withClients(async (a, b, c, listener) => {

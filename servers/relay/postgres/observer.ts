@@ -20,7 +20,8 @@ export class PostgresObserver {
   readonly #database: ScratchDatabase
   readonly #context: string
   readonly #sql: string
-  #readsClock = false
+  /** It is unknown until the query has succeeded, because the nodes may create the views that it reads. */
+  #readsClock: boolean | undefined
   #client: Client | undefined
   #rows: unknown[] = []
   #dateMs = 0
@@ -45,13 +46,10 @@ export class PostgresObserver {
       ['default_transaction_read_only', 'on'],
     ]
     await this.#client.query(`select ${settings.map((setting) => `set_config(${setting.map(quoteLiteral)}, false)`)}`)
-    const { rows } = await this.#client.query<{ name: string }>(storedNamesQuery)
-    const words = new Set(this.#sql.toLowerCase().match(/\w+/g))
-    this.#readsClock = readsClock(this.#sql) || rows.some(({ name }) => words.has(name))
   }
 
   isStaleAt(dateMs: number): boolean {
-    return this.isStale || (this.#readsClock && dateMs !== this.#dateMs)
+    return this.isStale || (this.#readsClock === true && dateMs !== this.#dateMs)
   }
 
   /** @param nowUs the time that the query sees, which is later than that of every statement so far */
@@ -67,6 +65,7 @@ export class PostgresObserver {
       const results = await client.query({ text: `${formatClockSetting(nowUs, nowUs)}; ${replaceClockKeywords(this.#sql)}`, types })
       this.#rows = ([results].flat().at(-1) as QueryResult).rows
       this.#error = null
+      this.#readsClock ??= await this.#mayReadClock(client)
     } catch (error) {
       const { code = '' } = error as NodeJS.ErrnoException
       if (code === lockTimeoutCode) return this.#rows
@@ -80,6 +79,12 @@ export class PostgresObserver {
   /** @throws UserError `bad-option` if the query has never found its tables */
   requireSuccess(): void {
     if (this.#error) throw this.#explain(this.#error)
+  }
+
+  async #mayReadClock(client: Client): Promise<boolean> {
+    const { rows } = await client.query<{ name: string }>(storedNamesQuery)
+    const words = new Set(this.#sql.toLowerCase().match(/\w+/g))
+    return readsClock(this.#sql) || rows.some(({ name }) => words.has(name))
   }
 
   #explain(error: unknown): Error {

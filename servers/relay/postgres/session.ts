@@ -33,6 +33,13 @@ export interface SessionHost {
   terminate(session: PostgresSession, reason: Interruption): Promise<void>
 }
 
+type Setting = readonly [name: string, value: string]
+
+const undoQuery = 'rollback to counterpoint; release counterpoint'
+const failingQuery = 'select 1 / 0'
+
+const formatSetting = ([name, value]: Setting): string => `set_config(${quoteLiteral(name)}, ${quoteLiteral(value)}, false)`
+
 /** The relay's requirements for the execution of a batch. */
 export interface AttemptPlan {
   /** Whether it may have to be undone, because another statement is waiting. */
@@ -81,8 +88,8 @@ export class PostgresSession {
   #attempt: Attempt | undefined
   /** The state between two Syncs: `open` after a Flush, `failed` while the server skips messages, and `copying` while it awaits data. */
   #phase: 'ready' | 'open' | 'failed' | 'copying' = 'ready'
-  /** The calls that apply the settings of the login. The server does not know them as defaults. */
-  #loginCalls: readonly string[] = []
+  /** The settings of the login. The server does not know them as defaults. */
+  #loginSettings: readonly Setting[] = []
   #transactionUs = 0
   #usesAdvisoryLocks = false
   #hasEnded = false
@@ -133,10 +140,8 @@ export class PostgresSession {
    */
   logIn(link: ServerLink, settings: ReadonlyMap<string, string>, seed: number): (parameters: ReadonlyMap<string, string>) => void {
     this.link = link
-    this.#loginCalls = [...settings].flatMap(([name, value]) =>
-      this.#timeouts.setInitial(name, value) ? [] : `set_config(${quoteLiteral(name)}, ${quoteLiteral(value)}, false)`,
-    )
-    const query = createQuery(`select ${[`setseed(${seed})`, ...this.#loginCalls]}`)
+    this.#loginSettings = [...settings].filter(([name, value]) => !this.#timeouts.setInitial(name, value))
+    const query = createQuery(`select ${[`setseed(${seed})`, ...this.#loginSettings.map(formatSetting)]}`)
     // A login that cannot fail saves its round trip.
     const isPlain = [...settings].every(
       ([name, value]) => name === 'application_name' || (name === 'client_encoding' && /utf-?8/i.test(value)),
@@ -230,7 +235,7 @@ export class PostgresSession {
   undo(): void {
     const { batch, hasSavepoint } = this.#attempt as Attempt
     const closes = batch.prepared.map((name) => encodeMessage('C', `S${name}\0`))
-    const rollback = hasSavepoint ? 'rollback to counterpoint; release counterpoint' : 'rollback'
+    const rollback = hasSavepoint ? undoQuery : 'rollback'
     this.link?.send([createQuery(rollback), createExchange(...closes, syncMessage)])
     this.#attempt = undefined
     this.queue.unshift(batch)
@@ -238,7 +243,7 @@ export class PostgresSession {
 
   /** Executes the batch at the head of the queue as a statement that fails. */
   failNext(): void {
-    const exchange = createQuery('select 1 / 0')
+    const exchange = createQuery(failingQuery)
     const plain = { hasSavepoint: false, isUndoable: false, hasOwnSync: false, watch: undefined }
     this.#attempt = { ...plain, batch: this.queue.shift() as MessageBatch, exchange }
     this.link?.send([exchange])
@@ -259,8 +264,9 @@ export class PostgresSession {
     const last = exchange.reply.at(-1)?.type
     if (last !== undefined) this.#phase = ({ Z: 'ready', E: 'failed', G: 'copying' } as const)[last] ?? 'open'
     if (hasSavepoint && link.status === 'T') link.send([createQuery('release counterpoint')])
-    const hasReset = last === 'Z' && batch.mentions(({ resetsSettings }) => resetsSettings) && !messages.some(({ type }) => type === 'E')
-    if (hasReset) link.send([createQuery(`select ${this.#loginCalls}`)])
+    // An error must also release the locks that were taken before the relay's savepoint.
+    if (hasSavepoint && link.status === 'E') link.send([createQuery(`${undoQuery}; ${failingQuery}`)])
+    if (last === 'Z' && !messages.some(({ type }) => type === 'E')) this.#restoreLogin(batch)
     if (!this.#hasEnded) this.#reply(batch, messages)
     this.#stopTimeouts('statement_timeout', 'lock_timeout')
     if (this.isIdle) {
@@ -271,6 +277,13 @@ export class PostgresSession {
     if (watch !== undefined) return watch.reply.find(({ type }) => type === 'D')?.bytes.toString('latin1') ?? 'unknown'
     const mayHaveCommitted = last === 'Z' && !hasOwnSync && (link.status === 'I' || batch.mentions(({ commitsEarly }) => commitsEarly))
     return mayHaveCommitted ? 'unknown' : 'same'
+  }
+
+  /** Applies the settings of the login that a batch has reset. */
+  #restoreLogin(batch: MessageBatch): void {
+    const isReset = (name: string): boolean => batch.mentions(({ resets }) => resets === 'all' || resets === name.toLowerCase())
+    const reset = this.#loginSettings.filter(([name]) => isReset(name))
+    if (reset.length > 0) this.link?.send([createQuery(`select ${reset.map(formatSetting)}`)])
   }
 
   /** Passes on the notifications that the link has received, and the end of the link if the server has closed it. */

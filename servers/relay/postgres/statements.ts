@@ -34,8 +34,8 @@ export interface Statement {
   readonly mayWrite: boolean
   /** If it is one whole transaction, `rewritten` without the final `COMMIT`. */
   readonly uncommitted: string | undefined
-  /** Whether it ends by resetting all settings. */
-  readonly resetsSettings: boolean
+  /** The setting that its last command resets, in lower case, or `all`. */
+  readonly resets: string | undefined
   readonly mentionsTimeout: boolean
   /** Whether it may take or release an advisory lock of the session, which no rollback reverts. */
   readonly mentionsAdvisoryLock: boolean
@@ -103,7 +103,7 @@ export function analyzeStatement(sql: string): Statement {
     fitsTransaction: verbs.every((verb) => transactionalVerbs.test(verb)) && !/\b(concurrently|database)\b/i.test(code),
     mayWrite: /\b(insert|update|delete|merge|create|alter|drop|share)\b|[\w\s]\(/i.test(withNames.replace(commonParentheses, '')),
     uncommitted: isTransaction ? head : undefined,
-    resetsSettings: /\b(reset|discard)\s+all[\s;]*$/i.test(code),
+    resets: /(?:^|;)\s*(?:reset|discard)\s+([\w.]+)[\s;]*$/i.exec(code)?.[1]?.toLowerCase(),
     mentionsTimeout: /_timeout|(reset|discard)\s+all/i.test(sql),
     mentionsAdvisoryLock: /advisory_(un)?lock/i.test(code),
     mentionsTermination: /pg_terminate_backend/i.test(code),
