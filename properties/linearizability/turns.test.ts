@@ -185,7 +185,10 @@ describe('the memory limit', () => {
 
   it.each([1, 2000])('is first checked after 4,096 steps, with a state of length %i', (length) => {
     const justInTime = stall(JustInTimeLinearizer)
-    expect([searchOneTurn(plainRegister, parseRounds('write 0'), 'x'.repeat(length), limitTo(200 + 3 * length)), justInTime()]).toEqual([null, [4096]])
+    expect([searchOneTurn(plainRegister, parseRounds('write 0'), 'x'.repeat(length), limitTo(200 + 3 * length)), justInTime()]).toEqual([
+      null,
+      [4096],
+    ])
   })
 
   // An empty visited set takes 5,120 bytes, and the state 0 takes 153.
