@@ -280,6 +280,14 @@ describe('I/O that is not controlled', () => {
     expect(warn.mock.calls).toEqual([[expect.stringContaining('was not controlled: file system calls')]])
   })
 
+  it('is a gap if a call ends with an event from outside the search', async () => {
+    const waiters: (() => void)[] = []
+    const timer = setInterval(() => waiters.shift()?.(), 5)
+    onTestFinished(() => clearInterval(timer))
+    const options = twice(({ atomic }) => atomic().then(() => new Promise<void>((resolve) => waiters.push(resolve))))
+    await expect(checkRaces({ ...options, check: ({ store }) => store.count === 2 })).rejects.toThrow(/not-reordered.*an unknown event/s)
+  })
+
   it('does not let serial runs overlap', { tags: 'slow' }, async () => {
     const increment = async ({ store, get }: Counter) => {
       const next = (await get()) + 1

@@ -224,7 +224,8 @@ export const probes = {
     probeIo(() => readFile(ownFile)),
     probeIo(() => fs.rmSync(`${ownFile}.absent`, { force: true })),
     probeIo(() => promisify(crypto.pbkdf2)('password', 'salt', 1, 8, 'sha1')),
-    probeIo(() => savedPbkdf2('password', 'salt', 1, 8, 'sha1')),
+    // This takes as long as a real hash, so it ends after the run has gone idle.
+    probeIo(() => savedPbkdf2('password', 'salt', 20_000, 8, 'sha1')),
     probeIo(() => promisify(zlib.gzip)('text')),
     probeIo(() => globalThis.Bun?.file(ownFile).text() ?? globalThis.Deno.readTextFile(ownFile)),
   ],

@@ -1,5 +1,6 @@
 /** Starts the calls of a run, and offers a strategy the steps that can run next, until none is left. */
 import { sortBy, uniqBy } from '../../core/collections.ts'
+import { addHostRemedy, probeHost } from '../../runtime/host.ts'
 import { elapsedMs } from '../../runtime/real-time.ts'
 import { backgroundLimits, isPoll } from './background.ts'
 import type { BackgroundWork } from './background-work.ts'
@@ -31,6 +32,8 @@ export class RunLoop {
   readonly #run: LoopedRun
   /** The number of background timers that have fired ahead of other steps while no call was unfinished. */
   #overtakes = 0
+  /** Whether the loop is waiting in real time, although no server owes a reply. */
+  #isAsleep = false
 
   constructor(run: LoopedRun) {
     this.#run = run
@@ -51,7 +54,10 @@ export class RunLoop {
     run.record(call, describeStart('starts', offset), undefined, { kind: 'start', isWithinTick: offset !== undefined })
     const finish = (isError: boolean) => (value: unknown) => {
       // After the run, adapters make stuck calls fail, so that they release their connections. Those calls still count as stuck.
-      if (run.phase === 'running') call.outcome = { isError, value }
+      if (run.phase === 'running') {
+        call.outcome = { isError, value }
+        if (this.#isAsleep) this.#noteUnknownEvent()
+      }
       run.io.wake()
     }
     body(call).then(finish(false), finish(true))
@@ -88,7 +94,7 @@ export class RunLoop {
         if (!this.isOutOfSteps) run.emit('idle')
         this.isOutOfSteps = true
         idleSince ??= elapsedMs()
-        if (elapsedMs() - idleSince < (run.mayAwaitUnknownIo ? ioTimeoutMs / 6 : run.settings.idleTimeoutMs)) await run.io.sleep()
+        if (elapsedMs() - idleSince < (run.mayAwaitUnknownIo ? ioTimeoutMs / 6 : run.settings.idleTimeoutMs)) await this.#sleep()
         else if (overlap === undefined) return
         else {
           run.settings.knownWaits?.add(overlap)
@@ -96,7 +102,7 @@ export class RunLoop {
         }
         continue
       }
-      if (idleSince !== undefined && run.uncontrolled.size === 0) run.uncontrolled.add('an unknown event that a call waited for')
+      if (idleSince !== undefined) this.#noteUnknownEvent()
       idleSince = undefined
       this.isOutOfSteps = false
       if (run.trace.length === maxSteps)
@@ -105,6 +111,18 @@ export class RunLoop {
         if (this.#isLatePoll(step) && enabled.some(({ kind }) => kind !== 'timer')) this.#overtakes++
       })
     }
+  }
+
+  async #sleep(): Promise<void> {
+    this.#isAsleep = this.#run.io.inFlight.size === 0
+    await this.#run.io.sleep()
+    this.#isAsleep = false
+  }
+
+  /** Records that a call has gone on although no step was taken, unless known I/O explains that. */
+  #noteUnknownEvent(): void {
+    const what = 'an unknown event that a call waited for'
+    if (this.#run.uncontrolled.size === 0) this.#run.uncontrolled.add(probeHost().hasAsyncHooks ? what : addHostRemedy(what))
   }
 
   #isLatePoll(step: PendingStep): boolean {
