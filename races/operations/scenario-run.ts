@@ -454,7 +454,7 @@ export class ScenarioRun {
     }
     context.outcome = record.outcome
     record.returnedAt = this.tick()
-    this.run.io.wake()
+    this.run.io.noteProgress()
     this.#idleSteps = 0
     const last = this.run.log.at(-1) === entry ? entry : this.run.record(context, `${call.operation.name} ends`)
     last.result = text

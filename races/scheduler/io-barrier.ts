@@ -69,6 +69,11 @@ export class IoBarrier implements RunIo {
   }
 
   wake(): void {
+    this.#hasKnownIo ||= this.#isQuiet
+    this.#wake()
+  }
+
+  noteProgress(): void {
     if (!probeHost().hasMicrotaskHook) noticeMicrotask()
     if (this.#isQuiet && !this.#hasKnownIo && this.#holds.size === 0 && !this.isHeld) this.#onUnknownEvent?.()
     this.#wake()

@@ -58,7 +58,7 @@ export class RunLoop {
         call.outcome = { isError, value }
         if (this.#isAsleep) this.#noteUnknownEvent()
       }
-      run.io.wake()
+      run.io.noteProgress()
     }
     body(call).then(finish(false), finish(true))
   }
