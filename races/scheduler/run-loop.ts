@@ -56,7 +56,8 @@ export class RunLoop {
       // After the run, adapters make stuck calls fail, so that they release their connections. Those calls still count as stuck.
       if (run.phase === 'running') {
         call.outcome = { isError, value }
-        if (this.#isAsleep) this.#noteUnknownEvent()
+        // The last call to finish has no rival for the event, which may be the timeout of its pool.
+        if (this.#isAsleep && run.calls.some(({ outcome }) => outcome === undefined)) this.#noteUnknownEvent()
       }
       run.io.noteProgress()
     }
