@@ -280,11 +280,13 @@ describe('I/O that is not controlled', () => {
     expect(warn.mock.calls).toEqual([[expect.stringContaining('was not controlled: file system calls')]])
   })
 
-  it('is a gap if a call ends with an event from outside the search', async () => {
+  it.each(['each call', 'only the last call'])('is a gap if %s ends with an event from outside the search', async (which) => {
     const waiters: (() => void)[] = []
     const timer = setInterval(() => waiters.shift()?.(), 5)
     onTestFinished(() => clearInterval(timer))
-    const options = twice(({ atomic }) => atomic().then(() => new Promise<void>((resolve) => waiters.push(resolve))))
+    const options = twice(async ({ atomic }) => {
+      if ((await atomic()) === 2 || which === 'each call') await new Promise<void>((resolve) => waiters.push(resolve))
+    })
     await expect(checkRaces({ ...options, check: ({ store }) => store.count === 2 })).rejects.toThrow(/not-reordered.*an unknown event/s)
   })
 

@@ -51,8 +51,9 @@ export function adaptClientTimers({ patches }: AdapterEnvironment): AdapterSessi
   function guard(timer: Timeout): void {
     const fire = timer._onTimeout
     timer._onTimeout = (...args) => {
-      if (latestRun?.phase === 'running' && !latestRun.isIdle) timer.refresh()
-      else fire.apply(timer, args)
+      if (latestRun?.phase === 'running' && !latestRun.isIdle) return void timer.refresh()
+      latestRun?.io.noteTimeout()
+      fire.apply(timer, args)
     }
     guarded.add(timer._onTimeout)
     timeouts.add(timer)

@@ -13,6 +13,11 @@ const pollMs = { first: 1, max: 50 }
 
 export class IoBarrier implements RunIo {
   readonly inFlight: Set<ServerOperation> = new Set()
+  /**
+   * Whether only an unknown event can let a call go on. The run's loop sets this whenever it has no step to take. A timeout of a client or
+   * a server clears it, and so explains what happens until the run has settled again.
+   */
+  isStalled = false
   readonly #holds: Map<{ readonly isPending: () => boolean; readonly isRealIo?: boolean }, string> = new Map()
   readonly #standingHolds: Map<{ readonly isPending: () => boolean }, string> = new Map()
   #wake: () => void = () => {}
@@ -40,7 +45,7 @@ export class IoBarrier implements RunIo {
   setInFlight(operation: ServerOperation, isInFlight: boolean): void {
     this.#hasKnownIo = true
     if (isInFlight) this.inFlight.add(operation)
-    else this.inFlight.delete(operation)
+    else if (this.inFlight.delete(operation)) this.isStalled = false
   }
 
   holdUntil<T>(promise: Promise<T>, what: string): Promise<T> {
@@ -71,6 +76,11 @@ export class IoBarrier implements RunIo {
   wake(): void {
     this.#hasKnownIo ||= this.#isQuiet
     this.#wake()
+  }
+
+  noteTimeout(): void {
+    this.isStalled = false
+    this.wake()
   }
 
   noteProgress(): void {

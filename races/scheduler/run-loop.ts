@@ -32,8 +32,6 @@ export class RunLoop {
   readonly #run: LoopedRun
   /** The number of background timers that have fired ahead of other steps while no call was unfinished. */
   #overtakes = 0
-  /** Whether the loop is waiting in real time, although no server owes a reply. */
-  #isAsleep = false
 
   constructor(run: LoopedRun) {
     this.#run = run
@@ -56,8 +54,7 @@ export class RunLoop {
       // After the run, adapters make stuck calls fail, so that they release their connections. Those calls still count as stuck.
       if (run.phase === 'running') {
         call.outcome = { isError, value }
-        // The last call to finish has no rival for the event, which may be the timeout of its pool.
-        if (this.#isAsleep && run.calls.some(({ outcome }) => outcome === undefined)) this.#noteUnknownEvent()
+        this.#noteUnknownEvent()
       }
       run.io.noteProgress()
     }
@@ -93,19 +90,20 @@ export class RunLoop {
       const overlap = this.#findOverlap(enabled)
       if (overlap !== undefined || (enabled.length === 0 && !strategy.hasOwnTasks?.())) {
         if (!this.isOutOfSteps) run.emit('idle')
-        this.isOutOfSteps = true
+        this.isOutOfSteps = run.io.isStalled = true
         idleSince ??= elapsedMs()
-        if (elapsedMs() - idleSince < (run.mayAwaitUnknownIo ? ioTimeoutMs / 6 : run.settings.idleTimeoutMs)) await this.#sleep()
+        if (elapsedMs() - idleSince < (run.mayAwaitUnknownIo ? ioTimeoutMs / 6 : run.settings.idleTimeoutMs)) await run.io.sleep()
         else if (overlap === undefined) return
         else {
           run.settings.knownWaits?.add(overlap)
           idleSince = undefined
+          run.io.isStalled = false
         }
         continue
       }
-      if (idleSince !== undefined) this.#noteUnknownEvent()
+      this.#noteUnknownEvent()
       idleSince = undefined
-      this.isOutOfSteps = false
+      this.isOutOfSteps = run.io.isStalled = false
       if (run.trace.length === maxSteps)
         throw new Error(`the calls are still running after ${maxSteps} steps; check for an endless retry loop`)
       await run.takeChosenStep(enabled, strategy, (step) => {
@@ -114,16 +112,11 @@ export class RunLoop {
     }
   }
 
-  async #sleep(): Promise<void> {
-    this.#isAsleep = this.#run.io.inFlight.size === 0
-    await this.#run.io.sleep()
-    this.#isAsleep = false
-  }
-
-  /** Records that a call has gone on although no step was taken, unless known I/O explains that. */
+  /** Records an unknown event if a call has gone on while the run was stalled, unless uncontrolled I/O explains that. */
   #noteUnknownEvent(): void {
     const what = 'an unknown event that a call waited for'
-    if (this.#run.uncontrolled.size === 0) this.#run.uncontrolled.add(probeHost().hasAsyncHooks ? what : addHostRemedy(what))
+    const { io, uncontrolled } = this.#run
+    if (io.isStalled && uncontrolled.size === 0) uncontrolled.add(probeHost().hasAsyncHooks ? what : addHostRemedy(what))
   }
 
   #isLatePoll(step: PendingStep): boolean {

@@ -257,6 +257,31 @@ describe.skipIf(postgresSkipNote !== '')(`the pg adapter${postgresSkipNote}`, ()
     })
   })
 
+  it.each(['pg', 'Knex'])('passes calls that go on after the timeout of a pool of %s', async (library) => {
+    const own = new pg.Pool({ connectionString: server.url, max: 1, connectionTimeoutMillis: shortTimeoutMs })
+    const db = knex({ client: 'pg', connection: server.url, pool: { min: 0, max: 1 }, acquireConnectionTimeout: shortTimeoutMs })
+    const nestInPg = async (): Promise<void> => {
+      const client = await own.connect()
+      await own.query(read).catch(() => client.query(read))
+      client.release()
+    }
+    const nestInKnex = () => db.transaction((transaction) => db.raw(read).catch(() => transaction.raw(read)))
+    const call = () => (library === 'pg' ? nestInPg() : nestInKnex()).catch(() => {})
+    const search = checkRaces({ ...twice(call), check: () => true, schedules: 2, accept: ['one-connection'] })
+    expect(await search).toMatchObject({ uncontrolled: [] })
+    await Promise.all([own.end(), db.destroy()])
+  })
+
+  it('passes a call that goes on after the lock timeout of the server', async () => {
+    const nest = async (): Promise<void> => {
+      const client = await pool.connect()
+      await client.query(`begin; ${bump(1)}`)
+      await rows(`set local lock_timeout = ${shortTimeoutMs}; ${bump(1)}`).catch(() => client.query('commit'))
+      client.release()
+    }
+    expect(await checkRaces({ setup: reset, calls: { nest }, check: () => true, schedules: 2 })).toMatchObject({ uncontrolled: [] })
+  })
+
   it('reports transactions that exhaust the pool of Knex, and returns their connections', async () => {
     const db = knex({
       client: 'pg',
