@@ -86,6 +86,8 @@ export interface SqlAccess {
   readonly isPrivileged: boolean
   /** Whether a function or procedure that the statement runs can end the transaction. */
   readonly endsTransaction: boolean
+  /** Whether the statement runs dynamic SQL, or code whose definition the server withholds. */
+  readonly isDynamic: boolean
   readonly createsTemporaryTable: boolean
   /** Whether code that the statement runs can change the connection's role or settings. */
   readonly setsConfiguration: boolean
@@ -215,6 +217,7 @@ export class SqlCatalog implements ClockSchema {
       ],
       isPrivileged: mentions('definer') || relations.some((table) => !table.isStored && this.#listWords(table).has('rule')),
       endsTransaction: mentions('commit', 'rollback'),
+      isDynamic,
       setsConfiguration: mentions('set_config', 'local', 'role'),
       createsTemporaryTable: mentions('create') && mentions('temp', 'temporary'),
     }
@@ -226,7 +229,10 @@ export class SqlCatalog implements ClockSchema {
       <T>(objects: ReadonlyMap<string, T[]>) =>
       (name: string): readonly T[] =>
         objects.get(name) ?? []
-    return listTableAccesses(sql, text, { dialect: this.#dialect, findRelations: find(this.#byName), findFunctions: find(this.#functions) })
+    const [findRelations, findFunctions] = [find(this.#byName), find(this.#functions)]
+    const listChildren = (name: string): string[] =>
+      findRelations(name).flatMap((table) => this.#findChildren(table, false).map((child) => child.name.toLowerCase()))
+    return listTableAccesses(sql, text, { dialect: this.#dialect, findRelations, findFunctions, listChildren })
   }
 
   /** Adds the objects that the definitions name, directly or through others. A name counts in every schema that is at hand or named too. */

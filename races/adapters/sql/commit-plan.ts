@@ -8,7 +8,7 @@ import type { ParsedSql, SqlDialectName } from './statement.ts'
  * - `send`: the request is atomic, or commits nothing.
  * - `wrap`: it commits as a whole, so an explicit transaction around it makes no visible difference.
  * - `split`: it ends with its only `COMMIT`, which can be sent separately.
- * - `hidden`: it commits between its statements, where no step can go.
+ * - `hidden`: it commits within itself, where no step can go; see hidden-windows.ts.
  */
 export type CommitPlan = 'send' | 'wrap' | 'split' | 'hidden'
 

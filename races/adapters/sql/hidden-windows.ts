@@ -4,6 +4,7 @@
  *
  * Such a commit could as well come before or after the request, unless the other call conflicts with both an earlier and a later access.
  * If the later one waits for a lock of an open transaction, the commit does come in between, so the search covers that case too.
+ * A request that commits within itself, as a procedure of MySQL does, has no step that holds its transaction open, so more can go unseen.
  */
 import { getOrMake } from '../../../core/get-or-make.ts'
 import type { RunCall } from '../../scheduler/run.ts'
@@ -17,6 +18,9 @@ interface SentRequest {
   readonly connection: ConnectionState
   readonly sql: string
   readonly accesses: readonly TableAccess[]
+  /** Whether `accesses` may be incomplete. */
+  readonly isDynamic: boolean
+  readonly commitsWithin: boolean
   /** Whether the request takes and releases its locks within one step. */
   readonly isAtomic: boolean
   /** Whether all statements of the request read from one snapshot, and fail on rows that have changed since. */
@@ -39,6 +43,7 @@ export class HiddenWindows {
     request: { readonly sql: string | null; text(): string },
     sql: ParsedSql,
     plan: CommitPlan,
+    isDynamic: boolean,
   ): void {
     const { dialect, client, database, view, settings, hasSessionLocks } = connection
     const isInTransaction = client.isInTransaction() || !client.isAutocommit()
@@ -50,7 +55,9 @@ export class HiddenWindows {
       connection,
       sql: request.sql ?? '',
       accesses: (database.catalog ?? view.catalog)?.listAccesses(sql, request.text) ?? [],
-      isAtomic: plan === 'send' && !isInTransaction && !sql.verbs.includes('begin'),
+      isDynamic,
+      commitsWithin: plan === 'hidden',
+      isAtomic: plan === 'hidden' || (plan === 'send' && !isInTransaction && !sql.verbs.includes('begin')),
       keepsSnapshot:
         isolation === undefined ? previous?.keepsSnapshot === true : dialect === 'postgres' && /repeatable|serializable/.test(isolation),
       locked: previous === undefined ? [] : [...new Set([...previous.locked, ...listLocked(previous.accesses)])],
@@ -67,17 +74,25 @@ export class HiddenWindows {
     })
   }
 
-  /** Returns the texts of this run's requests within which a commit of another call could make a difference. */
-  listContested(): string[] {
+  /**
+   * Returns the texts of this run's requests within which a commit of another call could make a difference.
+   * @param hasErrors whether a request has failed. Otherwise no unique key was violated, so the inserts commute.
+   */
+  listContested(hasErrors: boolean): string[] {
     const byCall = new Map<RunCall, SentRequest[]>()
     for (const request of this.#requests) getOrMake(byCall, request.call, () => []).push(request)
     const isContested = (request: SentRequest): boolean =>
       [...byCall].some(([call, requests]) => {
         const { database } = request.connection
         const others = requests.filter(({ connection }) => connection.database === database)
-        return call.index !== request.call.index && (canInterfere(request, others) || canDeadlock(request, others))
+        if (call.index === request.call.index) return false
+        return (
+          canInterfere(request, others) || canDeadlock(request, others) || (request.commitsWithin && canDivide(request, others, hasErrors))
+        )
       })
-    return this.#requests.flatMap((request) => (request.accesses.length > 1 && isContested(request) ? request.sql : []))
+    return this.#requests.flatMap((request) =>
+      (request.accesses.length > 1 || request.commitsWithin) && isContested(request) ? request.sql : [],
+    )
   }
 }
 
@@ -108,6 +123,31 @@ function canInterfere(request: SentRequest, others: readonly SentRequest[]): boo
       has(second.table, second.kind === 'insert' ? /insert/ : /update/, true)
     )
   })
+}
+
+/**
+ * Whether the requests of another call can get between the accesses of a request that commits within itself. They cannot if all accesses
+ * that conflict with them are in one transaction, which either only locks and writes, or begins with a lock that they take too.
+ */
+function canDivide({ accesses, isDynamic }: SentRequest, others: readonly SentRequest[], hasErrors: boolean): boolean {
+  if (isDynamic && others.length > 0) return true
+  const rivals = others.flatMap((other) => other.accesses)
+  const conflicts = (a: TableAccess, b: TableAccess): boolean =>
+    a.table === b.table
+      ? a.kind !== b.kind || (a.kind !== 'read' && (a.kind !== 'insert' || hasErrors))
+      : (a.isDeletion && a.children.includes(b.table)) || (b.isDeletion && b.children.includes(a.table))
+  const contested = accesses.filter((access) => others.some((other) => other.isDynamic) || rivals.some((rival) => conflicts(access, rival)))
+  const [first] = contested
+  if (contested.some(({ transaction }) => transaction === undefined || transaction !== first?.transaction)) return true
+  const own = accesses.filter(({ transaction }) => first !== undefined && transaction === first.transaction)
+  // A plain read before the lock would fix the snapshot too early.
+  const [guard] = listLocked(own.slice(0, 1).filter(({ isShared }) => !isShared))
+  if (guard !== undefined && listLocked(rivals).includes(guard)) return false
+  // An insert takes a shared lock on the row to which it refers, so two transactions that then lock that row can deadlock.
+  const raisesLock = (access: TableAccess): boolean =>
+    access.kind !== 'read' &&
+    own.slice(0, own.indexOf(access)).some(({ table, kind }) => kind === 'insert' && access.children.includes(table))
+  return contested.some(raisesLock) || (contested.length > 1 && contested.some(({ kind, isShared }) => kind === 'read' || isShared))
 }
 
 /** Whether two requests can each take two locks, in opposite orders. */

@@ -357,7 +357,7 @@ describe.skipIf(mariadbSkipNote !== '')(`hidden writes on MariaDB${mariadbSkipNo
     connectMysql,
     `${commonSchema} create user ${user}; grant process on *.* to ${user}; ${grants(user)}
     create trigger forward after insert on inbox for each row update internal.pages set n = new.n + 1;
-    create procedure bump() update counters set n = n + 1; create table notes (n int); grant select, insert on notes to ${user};
+    create table orders (counter int, foreign key (counter) references counters (id)); create table notes (n int); grant select, insert on notes to ${user};
     create trigger copy after insert on notes for each row insert into inbox values (new.n);
     create table words (id int primary key, word varchar(9), text text); insert into words select seq, '', '' from seq_1_to_1500`,
   )
@@ -380,14 +380,53 @@ describe.skipIf(mariadbSkipNote !== '')(`hidden writes on MariaDB${mariadbSkipNo
     await expect(checkRaces({ setup, calls, separate: true })).rejects.toThrow('buckeroo')
   })
 
-  it.each(['call bump()', 'update counters set n = 1; update counters set n = 2'])('names %s as uncontrolled', async (sql) => {
-    const query = await server.logIn('root')
-    const { uncontrolled } = await checkRaces({
-      setup: () => server.admin('update counters set n = 0'),
-      calls: { a: () => query(sql) },
-      accept: ['not-reordered'],
-    })
-    expect(uncontrolled).toEqual([expect.stringContaining(sql)])
+  async function listUncontrolled(body: string, other = 'call work()', sql = 'call work()'): Promise<readonly string[]> {
+    await server.admin(`create or replace procedure work() main: begin declare seen int default 0; ${body}; end`)
+    const [first, second] = [await server.logIn('root'), await server.logIn('root')]
+    const calls = { a: () => first(sql).then(() => 'ok'), b: () => second(other).then(() => 'ok') }
+    const setup = () => server.admin('delete from orders; update counters set n = 0')
+    onTestFinished(async () => void (await setup()))
+    return (await checkRaces({ setup, calls, separate: true, accept: ['not-reordered', 'not-compared'] })).uncontrolled
+  }
+  const [bump, order] = ['update counters set n = n + 1 where id = 1', 'insert into orders values (1)']
+  const [read, write] = ['select n into seen from counters where id = 1', 'update counters set n = seen + 1 where id = 1']
+
+  it.each<[body: string, other?: string]>([
+    [bump],
+    [`${bump} and n < 1; if row_count() > 0 then ${order}; end if`],
+    [`start transaction; ${bump}; ${order}; ${read}; commit`],
+    [`declare exit handler for sqlexception begin rollback; resignal; end; start transaction; ${read} for update; ${write}; commit`],
+    [`start transaction; ${read} for update; if seen > 0 then rollback; leave main; end if; ${write}; ${order}; commit`],
+    [`start transaction; ${read} for update; while seen < 2 do ${write}; set seen = seen + 1; end while; commit`],
+    [`start transaction; ${bump}; ${bump}; commit`, 'select n from counters'],
+    [`${read}; ${write}`, order],
+  ])('passes a procedure within which no other call can interfere: %s', async (body, other) => {
+    expect(await listUncontrolled(body, other)).toEqual([])
+  })
+
+  it.each<[body: string, other?: string]>([
+    [`${read}; ${write}`],
+    [`${read} for update; ${write}`],
+    [`${read}; update ignore counters set n = seen + 1`],
+    [`start transaction; ${read}; ${write}; commit`],
+    [`start transaction; ${read} lock in share mode; ${write}; commit`],
+    [`start transaction; ${read} for update; commit; ${write}`],
+    [`start transaction; ${order}; ${bump}; commit`],
+    [
+      `start transaction; select count(*) into seen from words; ${read} for update; select count(*) into seen from orders; ${order}; commit`,
+    ],
+    [`${bump}; ${bump}`, 'select n from counters'],
+    [`while seen < 2 do ${bump}; set seen = seen + 1; end while`, 'select n from counters'],
+    [`again: loop ${bump}; set seen = seen + 1; if seen > 1 then leave again; end if; end loop`, 'select n from counters'],
+    [`${read}; ${order}`, 'delete from counters where id = 9'],
+    [`execute immediate concat('update coun', 'ters set n = 1')`, 'select n from counters'],
+  ])('names a procedure within which another call can interfere: %s', async (body, other) => {
+    expect(await listUncontrolled(body, other)).toEqual([expect.stringContaining('a procedure (call work())')])
+  })
+
+  it('names a batch only if another call can get between its commits', async () => {
+    expect(await listUncontrolled(read, undefined, `${bump}; ${bump}`)).toEqual([expect.stringContaining('a batch')])
+    expect(await listUncontrolled(read, undefined, `begin; ${bump}; ${bump}; commit; ${order}`)).toEqual([])
   })
 })
 

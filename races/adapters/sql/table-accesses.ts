@@ -13,6 +13,16 @@ export interface TableAccess {
   readonly statement: number
   /** The path of the enclosing conditional branches, of which those of outer statements are prefixes. */
   readonly branch: string
+  /**
+   * Numbers the transactions as MySQL runs them, where a statement commits unless the code has begun a transaction. It is `undefined` if
+   * a loop can repeat the access in several.
+   */
+  transaction: number | undefined
+  /** Whether the access takes a lock that others can take at the same time. */
+  readonly isShared: boolean
+  readonly isDeletion: boolean
+  /** The tables whose foreign keys refer to this one. */
+  readonly children: readonly string[]
 }
 
 /** The placeholder table name under which all advisory locks are recorded. */
@@ -30,6 +40,7 @@ interface Definitions {
   readonly dialect: SqlDialectName
   findRelations(name: string): readonly (Definition & { readonly isStored: boolean; readonly isMaterialized?: boolean })[]
   findFunctions(name: string): readonly Definition[]
+  listChildren(name: string): readonly string[]
 }
 
 /** Bounds the expansion of functions that call each other many times. */
@@ -40,11 +51,13 @@ const maxExpansions = 1000
  * @param text returns the statement with its parameters filled in
  */
 export function listTableAccesses(sql: ParsedSql, text: () => string, definitions: Definitions): TableAccess[] {
-  const { dialect, findRelations, findFunctions } = definitions
+  const { dialect, findRelations, findFunctions, listChildren } = definitions
   const accesses: TableAccess[] = []
   const open = new Set<Definition>()
   let [statements, branches, expansions] = [0, 0, 0]
   const path: string[] = []
+  /** The number of the first statement of the transaction that the code has begun. */
+  let begun: number | undefined
 
   /**
    * Adds the accesses in the source of a definition, such as a view or a function.
@@ -61,7 +74,7 @@ export function listTableAccesses(sql: ParsedSql, text: () => string, definition
   }
 
   function visitAll(tokens: readonly string[], isList: boolean): void {
-    const depth = path.length
+    const [depth, first] = [path.length, accesses.length]
     let start = 0
     for (const [i, token] of [...tokens, ';'].entries()) {
       // `THEN` and `ELSE` can also be parts of an expression.
@@ -69,6 +82,12 @@ export function listTableAccesses(sql: ParsedSql, text: () => string, definition
       if (token !== ';' && token !== 'begin' && token !== 'loop' && !isBranch) continue
       if (i > start) visit(tokens.slice(start, i), isList)
       const head = tokens.slice(start, start + 2).join(' ')
+      if (head === 'start transaction' || (token === 'begin' && /^(;|work)$/.test(tokens[i + 1] ?? ''))) begun = statements++
+      // A rollback in a branch usually leaves the code, so the statements after it are those of the other case.
+      if (tokens[start] === 'commit' || (tokens[start] === 'rollback' && path.length === depth && tokens[start + 1] !== 'to'))
+        begun = undefined
+      if (/^(end (while|loop)$|until )/.test(head))
+        for (const access of accesses.slice(first)) if (access.transaction !== begun) access.transaction = undefined
       const leavesBranch = isBranch ? token === 'else' || !/^(if|case|exception) /.test(head) : /^end (if|case)$/.test(head)
       if (leavesBranch && path.length > depth) path.pop()
       if (isBranch) path.push(`${branches++}/`)
@@ -99,6 +118,12 @@ export function listTableAccesses(sql: ParsedSql, text: () => string, definition
         add(word, 'insert')
         if (words.includes('update') || !words.includes('insert')) add(word, 'update')
       } else if (/\b(update|delete from|truncate( table)?)$/.test(before)) add(word, 'update')
+      // MySQL can write several tables in one statement, and lets it omit `INTO` and `FROM`.
+      else if (
+        dialect === 'mysql' &&
+        /^(update|delete|insert|replace)\b(?!.* (set|where|select|values?)\b)/.test(words.slice(0, i).join(' '))
+      )
+        add(word, 'update')
       else if (/(\b(from|join|using|table|lock)|,)$/.test(before)) add(word, isLocking ? 'lock' : 'read')
     }
     const isDynamic = open.size > 0 && words.includes('execute')
@@ -106,7 +131,15 @@ export function listTableAccesses(sql: ParsedSql, text: () => string, definition
     const statement = [...open].some(({ isStable }) => isStable) ? statements : statements++
     // A statement reads from a snapshot that it takes before it writes.
     for (const access of own.toSorted((a, b) => Number(b.kind === 'read') - Number(a.kind === 'read')))
-      accesses.push({ ...access, statement, branch: path.join('') })
+      accesses.push({
+        ...access,
+        statement,
+        branch: path.join(''),
+        transaction: begun ?? statement,
+        isShared: access.kind === 'lock' && words.includes('share'),
+        isDeletion: access.kind === 'update' && words.some((word) => /^(delete|replace|truncate)$/.test(word)),
+        children: listChildren(access.table),
+      })
   }
 
   // The body of `DO` is a literal.
