@@ -1,6 +1,7 @@
 /**
  * Divides the writes that the server does not perform atomically outside a transaction. Other commands can get between the statements of a
- * bulk write, between the search and the insertion of an upsert, and between the pipeline of an aggregation and its output.
+ * bulk write, between the documents of one statement, between the search and the insertion of an upsert, and between the pipeline of an
+ * aggregation and its output.
  *
  * The server cannot be paused there. So the adapter does the reading itself, and repeats it in the next step. If the result has changed, it
  * sends a command that writes what the first result implies.
@@ -8,7 +9,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import type { StepResult } from '../../scheduler/types.ts'
-import { copyEnvelope, describeReply, findError, formatCommand, omitDriverFields, parseCommand } from './commands.ts'
+import { copyEnvelope, describeReply, findError, formatCommand, type MongoCommand, omitDriverFields, parseCommand } from './commands.ts'
 import {
   decodeMessage,
   encodeMessage,
@@ -27,12 +28,14 @@ export interface WriteSteps {
   perform(message: Buffer): Promise<Buffer>
   /** Ends the current step with a result for the log, and resolves in the next step. */
   pause(result: StepResult, nextText: string): Promise<void>
-  /** Records that other commands could get between parts of the write that ran as one step. `what` is a noun phrase. */
-  reportUndivided(what: string): void
+  /** Records that other commands could get between parts of the write that ran as one step. */
+  reportUndivided(): void
 }
 
 /** The most steps into which a bulk write is divided. Every step multiplies the schedules, so the last has all remaining statements. */
 const maxParts = 3
+/** The same limit for the documents of one statement. */
+const maxDocumentParts = 5
 /** The limits for the length of a message that is encoded again, and for the output of a pipeline. */
 const maxMessageLength = 1_000_000
 const maxOutputDocuments = 1000
@@ -42,18 +45,24 @@ const duplicateKeyCode = 11000
 export async function performInSteps(request: MongoRequest, steps: WriteSteps): Promise<Buffer> {
   const { bytes, command } = request
   const { name, body, kind, writes } = command
-  const statements = [body, ...['updates', 'deletes', 'ops'].flatMap((field) => pickAll(body, field))]
-  const selectsMany = statements.some(({ multi, limit }) => multi || limit === 0)
-  const isAtomic = name !== 'aggregate' && writes.length === 1 && !selectsMany && !statements.some(({ upsert }) => upsert)
+  const isAtomic = isAtomicWrite(command)
   if (kind !== 'write' || body['autocommit'] === false) return steps.perform(bytes)
   const write = new DividedWrite(request, steps)
   const isDivisible = name !== 'bulkWrite' && expectsReply(bytes) && bytes.length <= maxMessageLength
-  if (pickAll(body, 'documents').length > 1 || !(isAtomic || isDivisible)) write.reportUndivided()
+  if (pickAll(body, 'documents').length > 1 || !(isAtomic || isDivisible)) steps.reportUndivided()
   if (isAtomic || !isDivisible) return steps.perform(bytes)
   if (name === 'aggregate') return write.performAggregation()
-  const reply = await (writes.length > 1 ? write.performStatements() : write.performStatement(bytes))
-  if (selectsMany && Number(decodeMessage(reply)['n']) > 1) write.reportUndivided()
-  return reply
+  return writes.length > 1 ? write.performStatements() : write.performStatement(bytes)
+}
+
+/** Returns whether a write has one statement, which selects at most one document and is no upsert. */
+export function isAtomicWrite({ name, body, writes }: MongoCommand): boolean {
+  const statements = [body, ...['updates', 'deletes', 'ops'].flatMap((field) => pickAll(body, field))]
+  return name !== 'aggregate' && writes.length === 1 && !statements.some((statement) => selectsMany(statement) || statement['upsert'])
+}
+
+function selectsMany({ multi, limit }: MongoDocument): boolean {
+  return Boolean(multi) || Number(limit) === 0
 }
 
 class DividedWrite {
@@ -65,10 +74,6 @@ class DividedWrite {
     this.#steps = steps
   }
 
-  reportUndivided(): void {
-    this.#steps.reportUndivided(`the parts of a MongoDB ${this.#request.command.name} of several documents`)
-  }
-
   /** Performs an `update` or a `delete` with several statements. */
   async performStatements(): Promise<Buffer> {
     const { bytes, command } = this.#request
@@ -76,7 +81,7 @@ class DividedWrite {
     const field = `${command.name}s`
     const statements = pickAll(body, field)
     const replies: MongoDocument[] = []
-    if (statements.length > maxParts) this.reportUndivided()
+    if (statements.length > maxParts) this.#steps.reportUndivided()
     for (let first = 0; first < Math.min(statements.length, maxParts); first++) {
       const part = statements.slice(first, first === maxParts - 1 ? undefined : first + 1)
       // The server recognizes the retry of a statement by its number within the command.
@@ -98,9 +103,13 @@ class DividedWrite {
   async performStatement(message: Buffer): Promise<Buffer> {
     const body = decodeMessage(message, true)
     const [update] = pickAll(body, 'updates')
-    const { upsert, multi, collation, q, query = q ?? {} } = update ?? body
+    const statement = update ?? pickAll(body, 'deletes')[0] ?? body
+    const { upsert, multi, collation, q, query = q ?? {} } = statement
     const { collection } = this.#request.command
     const search = { find: collection, filter: query, collation, let: body['let'], limit: 1, singleBatch: true }
+    const matches = selectsMany(statement) ? await this.#read({ ...search, limit: maxDocumentParts + 1, projection: { _id: 1 } }) : []
+    if (matches === undefined || matches.length > maxDocumentParts) this.#steps.reportUndivided()
+    if (matches !== undefined && matches.length > 1) return this.#performByDocument(message, statement, matches)
     const isMissing = async (): Promise<boolean> => (await this.#read(search))?.length === 0
     if (!upsert || !(await isMissing())) return this.#steps.perform(message)
     await this.#steps.pause({ result: 'no match', isEmpty: true }, `inserts into ${collection}, since its upsert found no match`)
@@ -113,6 +122,27 @@ class DividedWrite {
     return !multi && (await this.#isRetried(search, findError(decodeMessage(reply)))) ? this.#steps.perform(message) : reply
   }
 
+  /**
+   * Performs the only statement of a message on one document in each step. Like the server, it skips a document that no longer matches.
+   * The last step takes all other documents that match by then.
+   */
+  async #performByDocument(message: Buffer, statement: MongoDocument, matches: readonly MongoDocument[]): Promise<Buffer> {
+    const body = decodeMessage(message, true)
+    const ids = matches.slice(0, Math.min(matches.length, maxDocumentParts) - 1).map(({ _id }) => _id)
+    const replies: MongoDocument[] = []
+    for (const _id of [...ids.map((id) => ({ $eq: id })), { $nin: ids }]) {
+      const previous = replies.at(-1)
+      if (previous !== undefined)
+        await this.#steps.pause(describeReply(previous), `continues with more of ${this.#request.command.collection}`)
+      const part = { ...statement, q: { $and: [statement['q'], { _id }] }, upsert: undefined }
+      const replyBytes = await this.#steps.perform(replaceBody(message, { ...body, [`${this.#request.command.name}s`]: [part] }))
+      const reply = decodeMessage(replyBytes)
+      if (findError(reply) !== undefined) return replyBytes
+      replies.push(reply)
+    }
+    return encodeMessage(mergeReplies(replies), message)
+  }
+
   /** Performs an `aggregate` that ends with `$merge` or `$out`. */
   async performAggregation(): Promise<Buffer> {
     const { bytes, command } = this.#request
@@ -121,7 +151,7 @@ class DividedWrite {
     const query = { ...omitDriverFields(body), pipeline: pipeline.slice(0, -1), cursor: { batchSize: maxOutputDocuments + 1 } }
     const output = await this.#read(query)
     if (output === undefined) {
-      this.reportUndivided()
+      this.#steps.reportUndivided()
       return this.#steps.perform(bytes)
     }
     await this.#steps.pause({}, `writes the output of its aggregation to ${command.writes[0]?.collection}`)

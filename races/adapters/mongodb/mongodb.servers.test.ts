@@ -97,14 +97,40 @@ describe.skipIf(mongodbSkipNote !== '')(`races in MongoDB${mongodbSkipNote}`, ()
 
   it('names a write of several documents as uncontrolled if another call could get between them', async () => {
     const insert = (owners: string[]) => async () => void (await wallets.insertMany(owners.map((owner) => ({ owner }))))
-    const updateAll = async () => void (await wallets.updateMany({}, { $inc: { credits: 1 } }))
     const searchWith = (a: () => Promise<unknown>, b: () => Promise<unknown>) =>
       checkRaces({ setup, calls: { a, b }, separate: true, accept: ['not-reordered'] })
     const undivided = (name: string) => ({ exhausted: false, uncontrolled: [`the parts of a MongoDB ${name} of several documents`] })
     expect(await searchWith(insert(['bob', 'eve']), () => wallets.countDocuments())).toMatchObject(undivided('insert'))
-    expect(await searchWith(insert(['bob']), updateAll)).toMatchObject(undivided('update'))
     expect(await search(insert(['bob', 'eve']))).toMatchObject(passed)
-    expect(await search(updateAll)).toMatchObject(passed)
+  })
+
+  describe('a write of all matching documents', () => {
+    const searchAmong = (count: number, a: () => Promise<unknown>, b = a, schedules?: number) => {
+      const documents = Array.from({ length: count }, (_, id) => ({ _id: id as never, credits: 0 }))
+      const fill = () => wallets.deleteMany().then(() => wallets.insertMany(documents))
+      return checkRaces({ setup: fill, calls: { a, b }, separate: true, ...(schedules && { schedules }) })
+    }
+    const updateAll = () => wallets.updateMany({}, { $inc: { credits: 1 } })
+    const claim = (owner: string) => async () => void (await wallets.updateMany({ owner: null }, { $set: { owner } }))
+
+    it.each([3, 8])('passes beside writes with which it commutes, among %i documents', async (count) => {
+      for (const other of [updateAll, () => wallets.insertOne({ _id: 9 as never }), () => wallets.findOne({ _id: 1 as never })])
+        expect(await searchAmong(count, updateAll, other, 20)).toMatchObject({ gaps: [] })
+    })
+
+    it.each([2, 8])('can share %i documents with another claim', async (count) => {
+      await expect(searchAmong(count, claim('ann'), claim('bob'))).rejects.toThrow('continues with more of wallets')
+    })
+
+    it('can be seen when it has deleted only some', async () => {
+      const count = () => wallets.countDocuments()
+      await expect(searchAmong(2, () => wallets.deleteMany(), count)).rejects.toThrow('b = 1')
+    })
+
+    it('is uncontrolled if another call reads several of the documents that it changes in one step', async () => {
+      const count = () => wallets.countDocuments({ _id: { $gt: 5 as never }, credits: 1 })
+      await expect(searchAmong(8, updateAll, count)).rejects.toThrow(/not-reordered.*a MongoDB update of several documents/s)
+    })
   })
 
   it('lists as untested that writes could get between the documents of a scan', async () => {

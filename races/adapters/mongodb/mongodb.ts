@@ -1,5 +1,6 @@
 /** Turns the commands of MongoDB's wire protocol into operations of a run. */
 
+import { isDeepStrictEqual } from 'node:util'
 import { thrownText } from '../../../core/errors.ts'
 import { settlesWithin } from '../../../core/timers.ts'
 import { cleanupTimeoutMs, type SearchCancellation } from '../../scheduler/cancellation.ts'
@@ -24,7 +25,7 @@ import {
   type MongoCommand,
   parseCommand,
 } from './commands.ts'
-import { performInSteps } from './divided-writes.ts'
+import { isAtomicWrite, performInSteps } from './divided-writes.ts'
 import {
   decodeMessage,
   encodeMessage,
@@ -56,10 +57,10 @@ export function adaptMongodb({ cancellation }: AdapterEnvironment): WireProtocol
 
 interface ScheduledCommand {
   readonly call: RunCall
-  readonly isInsert: boolean
+  readonly command: MongoCommand
   readonly access: MongoRequest['access']
-  /** A noun phrase for a write that ran as one step, although other commands could get between its parts on a real server. */
-  undivided?: string
+  /** Whether parts of a write ran as one step, although other commands could get between them on a real server. */
+  isUndivided?: boolean
   /** Whether the reply may combine documents from different moments; see `canTear`. */
   canTear?: boolean
   /** The number of documents that the command may have changed. */
@@ -115,17 +116,19 @@ class MongoProtocol implements WireProtocol, LockMonitor {
     for (const wire of this.#running.values()) wire.close()
     await this.#transactions.abort(() => true)
     const footprintOf = ({ used, written }: MongoRequest['access']): Footprint => ({ reads: this.#resolveViews(used), writes: written })
-    for (const { call, isInsert, access, undivided, canTear } of this.#scheduled) {
+    for (const { call, command, access, isUndivided, canTear } of this.#scheduled) {
       // Insertions commute unless they violate a unique index.
       const isAffectedBy = (other: ScheduledCommand): boolean =>
         other.call !== call &&
         conflicts(footprintOf(access), footprintOf(other.access)) &&
-        !(isInsert && other.isInsert && run.serverErrors.length === 0)
-      if (undivided !== undefined && this.#scheduled.some(isAffectedBy)) run.addUncontrolled(undivided)
+        !(command.name === 'insert' && other.command.name === 'insert' && run.serverErrors.length === 0)
+      if (isUndivided && canGetBetween(command, this.#scheduled.filter(isAffectedBy)))
+        run.addUncontrolled(`the parts of a MongoDB ${command.name} of several documents`)
       if (!canTear) continue
       // A single insertion could as well come before or after the scan. An update can move a document within the index that it uses.
       const rivals = this.#scheduled.filter((other) => other.changedCount > 0 && isAffectedBy(other))
-      if (rivals.length > 1 || rivals.some((other) => !other.isInsert || other.changedCount > 1)) run.addAssumption(atomicScan)
+      if (rivals.length > 1 || rivals.some((other) => other.command.name !== 'insert' || other.changedCount > 1))
+        run.addAssumption(atomicScan)
     }
   }
 
@@ -167,7 +170,7 @@ class MongoProtocol implements WireProtocol, LockMonitor {
     const { wire, bytes, command, access } = request
     const scheduled: ScheduledCommand = {
       call,
-      isInsert: command.name === 'insert',
+      command,
       access,
       changedCount: 0,
     }
@@ -176,8 +179,8 @@ class MongoProtocol implements WireProtocol, LockMonitor {
     const send = async ({ operation, pause }: OperationControl): Promise<Buffer> => {
       await noteClock(call.run, bytes.includes('$$NOW') ? formatCommand(command) : '')
       return performInSteps(request, {
-        reportUndivided: (what) => {
-          scheduled.undivided = what
+        reportUndivided: () => {
+          scheduled.isUndivided = true
         },
         perform: (message) => {
           const part = message === bytes ? request : { ...request, bytes: message, command: parseCommand(decodeMessage(message)) }
@@ -261,6 +264,18 @@ class MongoProtocol implements WireProtocol, LockMonitor {
     }
     void run.io.holdUntil(runOutside(check), 'a request to MongoDB')
   }
+}
+
+/**
+ * Returns whether the commands of other calls can show anything new between the documents that a write changes in one step. A single
+ * command on one document could as well come before or after them. One with the same filter meets the write at its first documents too.
+ */
+function canGetBetween({ name, writes }: MongoCommand, rivals: readonly ScheduledCommand[]): boolean {
+  if (writes.length > 1 || !/^(update|delete)$/.test(name)) return rivals.length > 0
+  const others = rivals.filter(({ command }) => !isDeepStrictEqual(command.writes, writes))
+  const usesOneDocument = ({ command, canTear, changedCount }: ScheduledCommand): boolean =>
+    command.kind === 'read' ? !canTear : isAtomicWrite(command) && changedCount <= 1
+  return others.length > 1 || !others.every(usesOneDocument)
 }
 
 function listAccesses({ kind, database, collection, writes }: MongoCommand): MongoRequest['access'] {
