@@ -1,4 +1,5 @@
 import { mkdtempSync, rmSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import Libsql from 'libsql'
@@ -10,9 +11,11 @@ type Client = new (file: string) => Libsql.Database
 
 const builtin = process.getBuiltinModule('node:sqlite') as { DatabaseSync: Client } | undefined
 const clients: Record<string, Client> = { libsql: Libsql, ...(builtin && { 'node:sqlite': builtin.DatabaseSync }) }
+// `.ci/run all races` builds this client, and then sets the variable.
+if (process.env['TEST_BETTER_SQLITE3']) clients['better-sqlite3'] = createRequire(import.meta.url)('better-sqlite3')
 const fetchRate = controlled(async () => {}, 'fetchRate')
 
-describe.each(Object.entries(clients))('the tables of %s', (_, Client) => {
+describe.each(Object.entries(clients))('the tables of %s', (name, Client) => {
   const reset = (db: Libsql.Database, cents = 0n): void =>
     void db.exec(`pragma synchronous = off; create table if not exists wallets (cents int); delete from wallets; insert into wallets values (${cents});
       create table if not exists entries (id integer primary key, who text); delete from entries`)
@@ -60,6 +63,8 @@ describe.each(Object.entries(clients))('the tables of %s', (_, Client) => {
     await raceOf(checkRaces({ setup: () => reset(db), calls: twice(() => deposit(db, write)) }))
     const other = prepareWrite(db)
     const calls = twice(() => fetchRate().then(() => void other.run('1')))
-    await expect(checkRaces({ setup: () => {}, calls })).rejects.toThrow('prepared before the search')
+    const search = checkRaces({ setup: () => {}, calls })
+    // A statement of better-sqlite3 reveals its connection.
+    await (name === 'better-sqlite3' ? search : expect(search).rejects.toThrow('prepared before the search'))
   })
 })
