@@ -11,6 +11,7 @@ import type { LevelName } from '../properties/levels/names.ts'
 import type { Review } from '../properties/review/rule.ts'
 import { noCaveats } from '../properties/review/sample.ts'
 import { acknowledgement, list } from '../properties/signature.ts'
+import { adoptSpec, isCustomSpec } from '../properties/specs/index.ts'
 import { reviewHistory } from '../properties/verify.ts'
 import type { CallHistory, CallRecord } from './call-history.ts'
 import { type ClusterConsistency, deliveryLevels, levelsOfParameter, listFinalCalls, settlingLevels } from './consistency-options.ts'
@@ -201,14 +202,14 @@ export class ConsistencyCheck {
   #convert(events: readonly CallEvent[]): HistoryEvent<Value>[] {
     const { operations, observers, signatures } = this.#consistency.spec
     const converted: HistoryEvent<Value>[] = []
-    for (const { index, process, clientProcess, type, f, value = null, key, time, final } of events) {
+    for (const { index, process, clientProcess, type, f, value = null, key, time, final, observed: isAnswer } of events) {
       if (!Object.hasOwn(operations, f)) continue
       let plain = value
       if (type === 'ok' && types.isSet(value) && signatures?.[f]?.returns === list) plain = [...value]
       // An update may return anything, such as the collection that it has changed.
       else if (type === 'ok' && typeof value === 'object' && value !== null && !observers.has(f)) plain = copyResult(value, f)
       // The results are those that the calls returned, so none is an echo of its argument.
-      const observed = type === 'ok' || undefined
+      const observed = type === 'ok' || isAnswer
       converted.push({ index, process, clientProcess, type, f, value: plain, key, time, final, observed } as HistoryEvent<Value>)
     }
     return converted
@@ -223,8 +224,10 @@ export class ConsistencyCheck {
     const options = { level, evidence, memoryBytes, ...(initial !== undefined && { initial }), ...Object.fromEntries(parameters) }
     // The timeline of the evidence has a lane for each process, which its sentence must match.
     const assumptions = { isSettled: true, isPerKey, ...(evidence === 'any' && { nameProcess: nameNode }) }
+    // The variant of a built-in lock that a cluster checks would count as custom.
+    const isCustom = isCustomSpec(adoptSpec(this.#options.consistency?.spec ?? this.#options.linearizable ?? spec))
     try {
-      return reviewHistory(events, spec, { ...options, reading: { fail: 'did-not-happen' } }, assumptions)
+      return reviewHistory(events, spec, { ...options, reading: isCustom ? {} : { fail: 'did-not-happen' } }, assumptions)
     } catch (error) {
       // The number of an event means nothing to a user who has never seen the history.
       if (isHistoryError(error)) error.message = `checkCluster: ${error.message.replace(/^event \d+: /, '')}`

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { checkCluster } from '../api/cluster.ts'
 import { clock } from '../core/clock.ts'
-import { growOnlySet, register } from '../properties/index.ts'
+import { defineSpec, growOnlySet, register } from '../properties/index.ts'
 import type { Untyped } from './disk.ts'
 import type { ClusterNodeContext, ClusterOptions } from './options.ts'
 import { encodePlan } from './replay-string.ts'
@@ -232,6 +232,33 @@ describe('a violation', () => {
     }
     expect((await checkBriefly(lying)).untested).toEqual([])
     expect((await findFailure({ ...lying, errors: () => 'fail' })).message).toContain('not linearizable')
+  })
+
+  it('checks the refusals that a custom specification defines, except for failures that never reached the object', async () => {
+    const bag = defineSpec({
+      name: 'bag',
+      initial: 0,
+      operations: { put: (size) => (size < 2 ? { state: size + 1 } : { completes: 'fail' }), size: (size) => ({ returns: size }) },
+      observers: ['size'],
+    })
+    const createOptions = (capacity: number, outage?: string): ClusterOptions<{ size: number }> => ({
+      nodes: 1,
+      faults: [],
+      start: () => ({ size: 0 }),
+      calls: {
+        size: (node) => node.size,
+        put: (node, value) => {
+          if (outage !== undefined && value % 2 === 0) throw new Error(outage)
+          if (node.size === capacity) throw new Error('full')
+          node.size++
+        },
+      },
+      errors: (error) => (String(error).includes('warming up') ? 'unsent' : 'fail'),
+      linearizable: bag,
+    })
+    expect((await findFailure(createOptions(1))).message).toMatch(/not linearizable.*failures of put as refusals/s)
+    for (const outage of [undefined, 'not the leader', 'NotLeaderError', 'no quorum', 'connection refused', 'warming up'])
+      expect((await checkBriefly(createOptions(2, outage))).untested).toEqual([])
   })
 
   it('is reported for a failed assertion in a call, unless errors classifies it', async () => {

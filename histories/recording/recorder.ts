@@ -202,9 +202,12 @@ export function describeError(error: unknown): string {
 /** Matches the errors that the runtime raises for a mistake in the test's own code, and that of `fetch` for any broken connection. */
 const runtimeError = /^ReferenceError|^TypeError: (?:Cannot (?:read|set|destructure) |fetch failed|.* is not (?:a function|iterable))/
 
-/** Whether the error is about the connection or the test, so that it cannot be the system's answer. */
+/** Matches the errors of a node that cannot reach agreement with the others, whatever the state of the object. */
+const replicationError = /leader|follower|quorum|majority|not (?:the |a )?primary/i
+
+/** Whether the error is about the connection, the replication or the test, so that it cannot be the object's answer. */
 export function isUnrelatedError(text: string): boolean {
-  if (runtimeError.test(text)) return true
+  if (runtimeError.test(text) || replicationError.test(text)) return true
   const signal = classifyText(text)
   return signal === 'unavailable' || (signal === 'timeout' && /time|conn/i.test(text))
 }

@@ -66,8 +66,9 @@ function describeEchoes(result: ConsistencyResult, { survey }: ObjectContext): R
 }
 
 /** The failures that remain omitted are those which the specification was not seen to define; see refusals.ts. */
-function describeOmittedFailures({ verdict }: ConsistencyResult, { survey, spec, statedReading }: ObjectContext): Revision {
-  const omitted = verdict === 'holds' ? survey.listOmittedFailures(statedReading) : []
+function describeOmittedFailures({ verdict }: ConsistencyResult, { survey, spec, statedReading, options }: ObjectContext): Revision {
+  // Only a cluster has assumptions, and it has no option `reading`.
+  const omitted = verdict === 'holds' && !('assumptions' in options) ? survey.listOmittedFailures(statedReading) : []
   const describe = (f: string): string =>
     `The failures of ${f} were omitted. If they are refusals that ${spec.name} defines, add ${formatFailOption(f, 'observed')}.`
   return omitted.length === 0 ? undefined : { untested: omitted.map(describe) }

@@ -22,8 +22,8 @@ export function withObservedFailures(reading: Reading, operations: readonly stri
 export function explainCheckedRefusals(operations: readonly string[], { name }: Spec): string[] {
   return operations.map(
     (f) =>
-      `The violation depends on reading the failures of ${f} as refusals, which ${name} defines. If they never reached the object, add ` +
-      `${formatFailOption(f, 'did-not-happen')}, or let the recorder's option errors return 'unsent'.`,
+      `The violation depends on reading the failures of ${f} as refusals, which ${name} defines. If they never reached the object, let ` +
+      `the option errors return 'unsent', or for a recorded history add ${formatFailOption(f, 'did-not-happen')}.`,
   )
 }
 
