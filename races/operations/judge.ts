@@ -14,7 +14,7 @@ import { createScenario, encodeReplay, listCalls, type ObjectScenario, type Scen
 import { type CallRecord, isRunningAt } from './scenario-run.ts'
 import { OrderTrie, SequentialRun } from './sequential-runs.ts'
 import { checkWithSpec } from './spec-verdict.ts'
-import { describeHang, describeMismatch, findEffect, listDirectSymptoms, type Symptom } from './symptoms.ts'
+import { describeHang, describeMismatch, listDirectSymptoms, type Symptom } from './symptoms.ts'
 
 /** A run with one of its symptoms. */
 export interface ScenarioFailure {
@@ -109,13 +109,13 @@ export class ScenarioJudge {
    * effects were cancelled.
    */
   async #nameRepeatedEffects(symptoms: Symptom[], execution: ScenarioExecution, ignored: ReadonlySet<CallRecord>): Promise<Symptom[]> {
-    if (symptoms.length === 0 || !symptoms.every(findEffect)) return symptoms
+    if (symptoms.length === 0 || !symptoms.every(({ effect }) => effect)) return symptoms
     for await (const [cause, reduced] of dropInterruptedEffects(execution, this.#profile)) {
       const remaining = await this.#compare(reduced, ignored)
       if (remaining.length > 0 && !(await this.#isDueToEvents(reduced, ignored, remaining))) continue
       if (cause === null) return []
       return symptoms.map((symptom) => {
-        const text = `${findEffect(symptom)} runs again after ${cause}`
+        const text = `${symptom.effect} runs again after ${cause}`
         return { ...symptom, text, subject: text, plainText: symptom.text }
       })
     }
@@ -129,7 +129,7 @@ export class ScenarioJudge {
     const source = this.#createSource(execution.scenario)
     const calls = listHistoryCalls(execution, this.#plan, profile, ignored)
     // An attempt may explain a further effect, but never a result.
-    const attempts = symptoms.every(findEffect) ? listAttempts(execution, profile) : []
+    const attempts = symptoms.every(({ effect }) => effect) ? listAttempts(execution, profile) : []
     calls.push(...attempts)
     if (attempts.length > 0 && (await findOrder(execution, calls, source)).kind === 'explained') return true
     const isHarmless =

@@ -14,7 +14,6 @@ import { sharingPrefix } from './invocations.ts'
 import { encodeReplay, formatScenarioCall, type ObjectScenario } from './scenario.ts'
 import type { CallRecord } from './scenario-run.ts'
 import { formatOrder } from './sequential-runs.ts'
-import { findEffect } from './symptoms.ts'
 
 /** A finding whose run has been repeated with source locations. */
 export interface LocatedFinding extends RaceFinding {
@@ -168,7 +167,7 @@ function suggestRemedy({ name, symptom, execution: { scenario } }: LocatedFindin
   const { culprit, plainText } = symptom
   if (plainText !== undefined)
     return [`This is right for a load and wrong for a charge, which look the same. If it is right, add accept: [${inspect(name)}]`]
-  if (findEffect(symptom) !== undefined) return ['If this effect may be repeated, remove its option effect.']
+  if (symptom.effect !== undefined) return ['If this effect may be repeated, remove its option effect.']
   if (culprit === undefined) return ['If this difference does not matter, give observe to compare less.']
   const { isParallel, outcome } = culprit
   const mayBeRefusal = isParallel && scenario.clients.length > 1 && (outcome?.isError || outcome?.value === false)

@@ -7,6 +7,7 @@ import { thrownText } from '../../core/errors.ts'
 import type { Json } from '../../core/json.ts'
 import { redact } from '../../core/redact.ts'
 import { clip } from '../../core/text/text.ts'
+import { findEffect } from '../oracle/effects.ts'
 import { elementsOf, errorOf, isJsonObject } from '../oracle/outcome.ts'
 import { isWithinPath } from '../oracle/outcome-pattern.ts'
 import { type Execution, nameResult } from './executor.ts'
@@ -22,6 +23,8 @@ export interface Symptom {
   readonly subject: string
   /** The ordinary description, if the symptom is only that an interrupted effect is repeated; see invocations.ts. */
   readonly plainText?: string
+  /** The name of the function, if the symptom is that its effects differ. */
+  readonly effect?: string | undefined
   /** Whether only the first run in a process can have the symptom; see first-use.ts. */
   readonly isFirstUse?: boolean
   readonly culprit?: CallRecord | undefined
@@ -59,8 +62,9 @@ export function describeMismatch(mismatch: Mismatch, execution: Execution): Symp
   const listPaths = (): string[] => node.run.pattern.listDifferingPaths(outcome)
   if (culprit === undefined) {
     const stored = listPaths().filter((path) => !Object.keys(outcome.results).some((name) => isWithinPath(path, name)))
-    const texts = stored.map((path) => `${generalize(path.replace(/^file .*[\\/]/, 'file '), execution)} differs at the end`)
-    return (texts.length > 0 ? texts : ['generated values are shared or swapped']).map((text) => createSymptom(text, { mismatch }))
+    if (stored.length === 0) return [createSymptom('generated values are shared or swapped', { mismatch })]
+    const paths = stored.map((path) => generalize(path.replace(/^file .*[\\/]/, 'file '), execution))
+    return paths.map((path) => createSymptom(`${path} differs at the end`, { mismatch, effect: findEffect(path) }))
   }
   const { name } = culprit.call.operation
   if (mismatch.isStuck) return [{ ...describeHang(culprit), mismatch }]
@@ -78,11 +82,6 @@ export function describeMismatch(mismatch: Mismatch, execution: Execution): Symp
       if (JSON.stringify(element) !== JSON.stringify(right[index])) fields.push(`element ${index}`)
   if (fields.length > 0) return fields.map((field) => createSymptom(`${name} returns a wrong ${field}`, { culprit, mismatch }))
   return [{ ...describeCall(culprit, right, execution), mismatch }]
-}
-
-/** Returns the name of the function if a symptom is that its effects differ. */
-export function findEffect({ text, plainText = text, culprit }: Symptom): string | undefined {
-  return culprit === undefined ? /^effect (.*) differs at the end$/.exec(plainText)?.[1] : undefined
 }
 
 /** Describes the outcome of a call that should have had another. */

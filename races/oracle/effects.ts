@@ -10,6 +10,11 @@ export function isEffectName(name: string): boolean {
   return name.startsWith(prefix)
 }
 
+/** Returns the name of the effects that a name in the state of an outcome stands for, if any. */
+export function findEffect(name: string): string | undefined {
+  return isEffectName(name) ? name.slice(prefix.length) : undefined
+}
+
 /** Returns the payloads of the effects, by names such as `effect POST /charges`. */
 export async function groupEffects(effects: Iterable<OutgoingEffect>, harmless?: RegExp): Promise<Record<string, Set<unknown>>> {
   const counted = new Map<unknown, { readonly name: string; readonly payload: unknown }>()

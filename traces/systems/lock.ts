@@ -137,12 +137,13 @@ class LockRun implements Observation {
   }
 
   findViolation(guarantee: string): string | null {
+    const holding = this.history.filter(({ f }) => f !== 'use')
     const findings = [
-      ...(this.#generations > 0 ? [checkMutex(this.history.filter(({ f }) => f !== 'use'))] : []),
-      ...(guarantee === 'fencing' && this.history.some(({ f }) => f === 'use') ? [checkFencedLock(this.history)] : []),
+      ...(this.#generations > 0 ? [checkMutex(holding, guarantee)] : []),
+      ...(guarantee === 'fencing' && this.history.some(({ f }) => f === 'use') ? [checkFencedLock(this.history, guarantee)] : []),
     ]
     const renewal = this.#staleRenewal === undefined ? null : `${guarantee} violated: ${this.#staleRenewal}`
-    return findings.find(({ violated }) => violated)?.text.replace(/^\S+/, guarantee) ?? renewal
+    return findings.find(({ violated }) => violated)?.text ?? renewal
   }
 
   /** Tests whether a lease might run out by itself during another step. */

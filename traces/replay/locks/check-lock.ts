@@ -30,13 +30,13 @@ export function historyOfLock(taken: readonly ReplayedStep[]): readonly HistoryE
  * Verifies the `use` operations against the `fenced-lock` specification. Acquisitions are ignored, because a leased lock may legitimately
  * be acquired before its previous holder releases it.
  */
-export function checkFencedLock(history: readonly HistoryEvent<Value>[]): HistoryFinding {
+export function checkFencedLock(history: readonly HistoryEvent<Value>[], title = 'fenced-lock'): HistoryFinding {
   const uses = history.filter(({ f }) => f === 'use')
   const review = reviewHistory(uses, fencedLock)
   const { verdict } = review.result
   const done = uses.filter(({ type }) => type === 'ok')
   const order = done.map(({ process, value }) => `${process} as holder ${value}`).join(', then by ')
-  return toHistoryFinding(review, `fenced-lock ${verdict}: the resource was used by ${order || 'no client'}`)
+  return toHistoryFinding(review, `${title} ${verdict}: the resource was used by ${order || 'no client'}`)
 }
 
 /** Builds a mutex history. A client holds the lock from the delivery of a reply that grants it until the client stops relying on it. */
@@ -54,7 +54,7 @@ export function historyOfHolders(taken: readonly ReplayedStep[]): readonly Histo
 }
 
 /** Verifies the history against the `mutex` specification. */
-export function checkMutex(history: readonly HistoryEvent<Value>[]): HistoryFinding {
+export function checkMutex(history: readonly HistoryEvent<Value>[], title = 'mutex'): HistoryFinding {
   const review = reviewHistory(history, mutex)
   const { verdict } = review.result
   const holders = new Set<string>()
@@ -66,5 +66,5 @@ export function checkMutex(history: readonly HistoryEvent<Value>[]): HistoryFind
     if (holders.size > 1) together.push([...holders].join(' and '))
   }
   const [first] = together
-  return toHistoryFinding(review, `mutex ${verdict}: ${first ?? 'no two clients'} hold the lock at once`)
+  return toHistoryFinding(review, `${title} ${verdict}: ${first ?? 'no two clients'} hold the lock at once`)
 }
