@@ -1,3 +1,4 @@
+import { runInNewContext } from 'node:vm'
 import { describe, expect, it } from 'vitest'
 import { describeAccess } from './adapters/http/describe-request.ts'
 import { describeCommand, parseCommand } from './adapters/mongodb/commands.ts'
@@ -6,7 +7,14 @@ import { describeStatement } from './adapters/sql/describe-statement.ts'
 import { parseSql } from './adapters/sql/statement.ts'
 import { findCause } from './cause.ts'
 import { formatBriefSchedule } from './format-schedule.ts'
-import { createRequest, describeError, describeInvocation, describeRowCount, describeStatus } from './scheduler/step-facts.ts'
+import {
+  collectOperands,
+  createRequest,
+  describeError,
+  describeInvocation,
+  describeRowCount,
+  describeStatus,
+} from './scheduler/step-facts.ts'
 import type { RaceLogEntry, StepResult } from './scheduler/types.ts'
 
 /** Parses lines such as `ann: GET n → 1` into steps on a resource. */
@@ -30,16 +38,19 @@ function parseRequest(resource: string, text: string): Pick<RaceLogEntry, 'event
   if (verb === 'key') return { event: { kind: 'earlyExpiry', key: first } }
   if (resource === 'file/') return { request: createRequest('file', args.slice(-1), verb === 'read') }
   if (resource === 'mongodb/') return { request: describeCommand(parseCommand({ [/\.(\w+)/.exec(text)?.[1] ?? 'update']: 'users' })) }
-  if (/^(postgres|mysql|sqlite)/.test(resource)) return { request: describeStatement(parseSql(text, 'postgres')) }
+  if (/^(postgres|mysql|sqlite)/.test(resource)) return { request: describeStatement(parseSql(text, 'postgres'), () => text) }
   if (first.startsWith('/')) return { request: describeAccess(verb, first) }
-  if (text.endsWith(')')) return { request: describeInvocation(text.replace(/\(.*/, ''), [], text) }
+  if (text.endsWith(')'))
+    return { request: describeInvocation(text.replace(/\(.*/, ''), runInNewContext(text.replace(/.*?\((.*)\)/, '[$1]')), text) }
   return { request: describeCommands([{ name: verb.toLowerCase(), args, keys: [first] }]) }
 }
 
 function parseResult(result: string): StepResult {
   if (result.startsWith('error: ')) return describeError(result.slice('error: '.length))
   if (/^\d+ rows?$/.test(result)) return describeRowCount(Number.parseInt(result, 10))
-  return /^20\d$/.test(result) ? describeStatus(Number(result)) : { result, isEmpty: /^(null|\[\]|0|no match)$/.test(result) }
+  if (/^20\d$/.test(result)) return describeStatus(Number(result))
+  const returned = collectOperands(result.startsWith('[') ? runInNewContext(result) : result)
+  return { result, returned, isEmpty: /^(null|\[\]|0|no match)$/.test(result) }
 }
 
 /** @param serial the steps of `ann` if it runs first, and if it runs after `bob` */
@@ -231,6 +242,7 @@ describe('findCause', () => {
 
   it.each<[string, string[]]>([
     ['changes another row', ['bob: update t set n = 1 where id = 2 → 1 row']],
+    ['changes another row to a text that looks like a filter', ["bob: update t set a = 'where', n = 1 where id = 2 → 1 row"]],
     ['changes no row', ['bob: update t set n = 1 where id = 1 → 0 rows']],
     ['only locks the row', ['bob: select n from t where id = 1 for update']],
     ['rolls back', ['bob: begin', 'bob: update t set n = 1 where id = 1 → 1 row', 'bob: rollback']],

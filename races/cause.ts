@@ -4,7 +4,7 @@
  * Many steps of two calls use the same table without affecting each other. The serial runs tell them apart: a read depends on another call
  * if its result changes when the two calls swap places. If the serial runs lack the read, the steps must name the same row instead.
  *
- * What a step does comes from the members of its entry. Its text and result serve only to measure how similar two steps are.
+ * What a step does, and to which rows, comes from the members of its entry. Its text and result are only compared with those of other steps.
  */
 import { memoize, sortBy, uniqBy } from '../core/collections.ts'
 import { getOrMake } from '../core/get-or-make.ts'
@@ -12,7 +12,7 @@ import { clip, visible } from '../core/text/text.ts'
 import { clipAtWord, isShortened, listSteps } from './format-schedule.ts'
 import type { SerialOutcome } from './oracle/serial-orders.ts'
 import { conflicts, type Footprint } from './scheduler/footprint.ts'
-import type { RaceLogEntry, StepRequest } from './scheduler/types.ts'
+import type { RaceLogEntry, StepOperands, StepRequest } from './scheduler/types.ts'
 
 /** The explanation with which a report starts. */
 export interface RaceCause {
@@ -31,6 +31,7 @@ type SerialLog = Pick<SerialOutcome, 'order' | 'log'>
 interface Step extends RaceLogEntry, Pick<StepRequest, 'reads' | 'writes'> {
   readonly entry: RaceLogEntry
   readonly kind: StepRequest['kind'] | undefined
+  readonly operands: StepOperands
   /** The step's number in the report, from 1. */
   readonly at: number
   /** The number of the step from which other calls see its change. It is `undefined` if the step has changed nothing. */
@@ -74,6 +75,7 @@ const remedies: Readonly<Record<'abort' | 'readBack', string>> = {
 }
 /** The errors with which PostgreSQL, MariaDB and MongoDB abort a transaction that conflicts with another. */
 const serializationError: RegExp = /could not serialize|record has changed since last read|write ?conflict/i
+const noOperands: StepOperands = { names: [], values: [], keys: [] }
 const maxErrorWidth: number = 160
 const maxSubjectWidth: number = 60
 /** The number of tables, keys or files whose conflicts a report shows. */
@@ -100,6 +102,7 @@ export function findCause(
       ...entry,
       entry,
       kind,
+      operands: entry.request?.listOperands?.() ?? noOperands,
       // A write that finds no row has only read the table.
       reads: entry.rowCount === 0 ? [...reads, ...writes] : reads,
       writes,
@@ -523,20 +526,19 @@ function findSubject(step: Step, write: Step): string | undefined {
 
 /** Returns whether two steps on the same data seem to use the same part of it. A step that names no value uses all of it. */
 function isSameRow(step: Step, write: Step): boolean {
-  if (step.kind !== 'table' && step.kind !== 'function') return true
-  const [values = [], others = []] = [step, write].map(({ text }) => listValues(text.replace(/^(?!insert).*?\bwhere\b/i, '')))
-  const returnedIds = listValues(String(step.result?.match(/\b_?id: [^,}]+/g) ?? ''))
-  return values.length === 0 || others.length === 0 || findShared([...values, ...returnedIds], others) !== undefined
+  const [keys, others] = [step.operands.keys, write.operands.keys]
+  return keys.length === 0 || others.length === 0 || findShared([...keys, ...(step.returned?.keys ?? [])], others) !== undefined
 }
 
 /** Weighs the signs that a write changes what a step uses: above all the row, and then shared values, columns and words of names. */
 function measureAffinity(step: Step, write: Step): number {
   const count = (some: readonly string[], others: readonly string[]): number => new Set(some.filter((one) => others.includes(one))).size
-  const values = 2 * count(listValues(step.text), listValues(write.text))
+  const values = 2 * count(step.operands.values, write.operands.values)
   if (step.kind === 'function')
     return values + 3 * (count(step.request?.nameWords ?? [], write.request?.nameWords ?? []) + Number(isSetter(write)))
   if (step.kind !== 'table') return 0
-  return 100 * Number(isSameRow(step, write)) + values + count(step.result?.match(/\w+/g) ?? [], write.text.match(/\w+/g) ?? [])
+  const { names, values: returned } = step.returned ?? noOperands
+  return 100 * Number(isSameRow(step, write)) + values + count(names, write.operands.names) + count(returned, write.operands.values)
 }
 
 function isInsert({ request }: Step): boolean {
@@ -545,10 +547,6 @@ function isInsert({ request }: Step): boolean {
 
 function isSetter({ request }: Step): boolean {
   return (request?.nameWords ?? []).some((word) => /^(set|put|save|write|update|insert|create|add|delete|remove)$/.test(word))
-}
-
-function listValues(text: string): string[] {
-  return text.match(/'[^']*'|(?<![\w$]|limit:? )\d+\b/gi)?.map((value) => value.replaceAll("'", '')) ?? []
 }
 
 function maskIds(text: string): string {

@@ -126,6 +126,17 @@ export interface StepRequest {
   readonly skipsLocked?: boolean
   /** The lowercase words in the name of a function. */
   readonly nameWords?: readonly string[]
+  /** Returns the operands of a statement or function. Only the report of a race needs them. */
+  readonly listOperands?: () => StepOperands
+}
+
+/** The parts of a request or a result by which two steps can be related. Strings and numbers are both kept as strings. */
+export interface StepOperands {
+  /** The names of columns and fields. */
+  readonly names: readonly string[]
+  readonly values: readonly string[]
+  /** The values that identify rows, which are those of a filter, of an inserted row, or the IDs in a result. */
+  readonly keys: readonly string[]
 }
 
 /** How an operation has ended. All members are absent until it has. */
@@ -140,6 +151,8 @@ export interface StepResult {
   status?: number
   /** Whether the operation has found nothing to return or to change. */
   isEmpty?: boolean
+  /** The operands of a result that has data. */
+  returned?: StepOperands
 }
 
 /** Something other than an operation that happens in a run. `wake` ends a wait for a lock, and has the result of the operation. */

@@ -1,7 +1,7 @@
 /** Classifies and formats MongoDB commands. */
 
 import { formatValue } from '../../../core/text/format-value.ts'
-import { createRequest, describeError, describeValue } from '../../scheduler/step-facts.ts'
+import { collectOperands, createRequest, describeError, describeValue } from '../../scheduler/step-facts.ts'
 import type { StepRequest, StepResult } from '../../scheduler/types.ts'
 import { type MongoDocument, pick, pickAll } from './messages.ts'
 
@@ -129,7 +129,7 @@ export function formatCommand({ name, body, kind }: MongoCommand): string {
 }
 
 /** Returns what a command asks for, for the log. */
-export function describeCommand({ name, body, kind }: MongoCommand): StepRequest {
+export function describeCommand({ name, body, kind, writes }: MongoCommand): StepRequest {
   const collection = body[name === 'getMore' ? 'collection' : name]
   const isRead = !/^(insert|update|delete|findAndModify|drop)$/i.test(name)
   const end = name === 'commitTransaction' ? 'commit' : 'rollback'
@@ -137,6 +137,13 @@ export function describeCommand({ name, body, kind }: MongoCommand): StepRequest
     ...createRequest('table', typeof collection === 'string' && kind !== 'unknown' ? [collection] : [], isRead),
     control: kind === 'end' ? end : body['startTransaction'] ? 'begin' : undefined,
     isInsert: name === 'insert',
+    listOperands: () => {
+      const filters = writes.length > 0 ? writes.map(({ query }) => query) : [body['filter'], body['query'], body['pipeline']]
+      return {
+        ...collectOperands([filters, body['documents'], pickAll(body, 'updates').map(({ u }) => u), name === 'update' || body['update']]),
+        keys: collectOperands([filters, body['documents']]).values,
+      }
+    },
   }
 }
 

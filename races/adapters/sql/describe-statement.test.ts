@@ -10,5 +10,5 @@ it.each([
   ['begin; update t set n = 1; commit', { writes: ['t'], control: 'commit' }],
   ['rollback to savepoint a', { control: undefined }],
 ])('describes %s by its words, and not by its literals or comments', (sql, expected) => {
-  expect(describeStatement(parseSql(sql, 'postgres'))).toMatchObject(expected)
+  expect(describeStatement(parseSql(sql, 'postgres'), () => sql)).toMatchObject(expected)
 })
