@@ -13,7 +13,7 @@ import pg from 'pg'
 import postgres from 'postgres'
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { checkRaces } from '../../../api/races.ts'
-import { runOutside } from '../../scheduler/context.ts'
+import { currentCall, runOutside } from '../../scheduler/context.ts'
 import { mariadbSkipNote, startTestMariadb } from '../../testing/mariadb.ts'
 import { raceOf } from '../../testing/outcomes.ts'
 import { postgresSkipNote, startTestPostgres } from '../../testing/postgres.ts'
@@ -372,8 +372,11 @@ for (const { name, skipNote, start, connect, serial } of clients)
         let runs = 0
         const setup = () => createUser()
         const addUsers = async () => {
-          for (let i = countRows(++runs); i > 0; i--)
-            await runOutside(() => other.query(`insert into users (id) values ('${randomUUID()}')`))
+          for (let i = countRows(++runs); i > 0; i--) {
+            const insert = runOutside(() => other.query(`insert into users (id) values ('${randomUUID()}')`))
+            // No call waits for a real parallel test, so the run must not take this wait for an unknown event.
+            await (currentCall()?.run.io.holdUntil(insert, 'a parallel test') ?? insert)
+          }
         }
         return { setup, recover: addUsers }
       }
