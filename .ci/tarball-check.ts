@@ -73,7 +73,7 @@ step('the package installs from its tarball without warnings about it', () => {
 step('the package contains only the build, manual, examples, changelog and licences', () => {
   const files = listFiles(installed)
   const expected =
-    /^(?:dist|docs|examples)\/|^(?:LICENSE|(?:README|CHANGELOG|CONTRIBUTING)\.md|package\.json|maelstrom\/virtual-clock\.cjs)$/
+    /^(?:dist|docs|examples)\/|^(?:LICENSE|(?:README|CHANGELOG)\.md|package\.json|maelstrom\/virtual-clock\.cjs)$/
   const unexpected = files.filter((file) => !expected.test(file) || file.endsWith('.map'))
   expectNone('unexpected files', [
     ...unexpected,

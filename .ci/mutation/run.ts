@@ -1,5 +1,5 @@
 /**
- * Runs Stryker on a sample of the mutants of each area. See docs/internals/mutation-testing.md.
+ * Runs Stryker on a sample of the mutants of each area. See contributing/mutation-testing.md.
  *
  * Usage: npm run test:mutation -- [AREA...] [--mutants N] [--seed TEXT] [--survivors]
  */

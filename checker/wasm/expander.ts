@@ -4,7 +4,7 @@
  * Work is divided into rounds of a few hundred states, whose successors are first generated and then inserted. One call of `expand` runs
  * many rounds. Workers run rounds in parallel for as long as the hash index need not grow.
  *
- * Sleep sets skip transitions whose targets are also reached by another path (Godefroid 1996, ch. 5). docs/internals/transition-cache.md explains why this
+ * Sleep sets skip transitions whose targets are also reached by another path (Godefroid 1996, ch. 5). contributing/transition-cache.md explains why this
  * changes no result.
  */
 

@@ -5,7 +5,7 @@
  * The graph grows during the search, so a verdict `dead` is a guess, while `live` is final. The invariant is that the values at which a message
  * is guessed to be dead are closed under the edges that are known. A new edge restores it by extending the guess, or by reviving the message
  * at all values that lead there. If the message was discarded at one of those, the search must repeat the steps that led to that value.
- * docs/internals/inferred-reduction.md has the argument.
+ * contributing/inferred-reduction.md has the argument.
  */
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { extended } from '../../../core/growing-array.ts'

@@ -1,6 +1,6 @@
 /**
  * The reduction of `reduce: 'infer'`. It removes the dead messages from each successor, and replaces a successor by a stored state that
- * covers it. docs/internals/inferred-reduction.md explains why no value of the other slots is lost.
+ * covers it. contributing/inferred-reduction.md explains why no value of the other slots is lost.
  */
 import { getOrMake } from '../../../core/get-or-make.ts'
 import type { Space, SuccessorFilter } from '../../engine/space.ts'
