@@ -40,7 +40,7 @@ function formatRow(model: Model, bug: string, smaller: MinimalityReport): string
 /** Returns the first three cells of a row: the model, the bug and its constants. */
 function rowPrefix(model: Model, bug: string): string {
   const bugConstants = Object.entries(model.bugs[bug]?.constants ?? {}).map(([constant, value]) => ({ constant, value }))
-  return `| [${model.name}](../docs/models/${model.name}.md) | [${bug}](../docs/models/${model.name}.md#${bug}) | ${formatChanges(bugConstants)} | `
+  return `| \`${model.name}\` | \`${bug}\` | ${formatChanges(bugConstants)} | `
 }
 
 function formatOutcome({ tried, found, undecided }: MinimalityReport): string {

@@ -29,7 +29,7 @@ export interface WalksPage {
 
 /** Returns the first two cells of a bug's row, which identify it on the page. */
 export function rowStart(model: string, bug: string): string {
-  return `| [${model}](../docs/models/${model}.md) | [${bug}](../docs/models/${model}.md#${bug}) |`
+  return `| \`${model}\` | \`${bug}\` |`
 }
 
 export function walksRow({ model, bug, random, pct }: BugWalks): string {

@@ -1,6 +1,6 @@
 /// <reference types="vite/types/importMeta.d.ts" />
 /** Checks that every addition is registered in all the files that CONTRIBUTING.md lists. A failure names the file and the missing entry. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import type { Variant } from '../checker/index.ts'
 import { isModel } from '../checker/language/model.ts'
@@ -63,7 +63,7 @@ it('every model is registered, loadable by name and documented', async () => {
   expectIn('models/index.ts', found, models)
   expect(modelNames, 'models/by-name.ts').toEqual(models.map(({ name }) => name))
   for (const model of models) expect(await modelNamed(model.name), `models/by-name.ts, ${model.name}`).toBe(model)
-  const described = models.filter(({ name }) => existsSync(new URL(`docs/models/${name}.md`, root)))
+  const described = models.filter(({ name }) => new RegExp(`^\\| [[\`]${name}[\\]\`]`, 'm').test(read('docs/models/README.md')))
   expectIn('docs/models (npm run docs -- models)', models, described)
 })
 

@@ -66,6 +66,11 @@ describe('counterpoint list', () => {
     for (const line of text.stdout.split('\n')) expect(line.length).toBeLessThanOrEqual(80)
   })
 
+  it('cites the source of each known bug with --verbose', async () => {
+    const { stdout } = await runCli(['list', 'kafka', '--verbose'])
+    expect(stdout.replaceAll(/\s+/g, ' ')).toContain('(violates durable). Source: KIP-101, scenario 1')
+  })
+
   it('describes one model, found by name or by topic', async () => {
     const { stdout } = await runCli(['list', 'chubby', '--verbose'])
     for (const word of ['constants', 'properties', 'covers', 'omits']) expect(stdout).toContain(`\n  ${word}`)

@@ -4,14 +4,14 @@ import { join, resolve } from 'node:path'
 import { writeFileAtomically } from '../../io/whole-file.ts'
 import { models } from '../../models/index.ts'
 import { exampleOf } from './example.ts'
-import { indexPage, modelPage, pageName, pagesFolder } from './page.ts'
+import { hasPage, indexPage, modelPage, pageName, pagesFolder } from './page.ts'
 
 const names = process.argv.slice(2)
 const unknown = names.filter((name) => !models.some((model) => model.name === name))
 if (unknown.length > 0) throw new Error(`unknown model ${unknown.join(', ')}`)
 const folder = resolve(import.meta.dirname, '../..', pagesFolder)
 mkdirSync(folder, { recursive: true })
-for (const model of models)
+for (const model of models.filter(hasPage))
   if (names.length === 0 || names.includes(model.name))
     writeFileAtomically(join(folder, pageName(model)), modelPage(model, exampleOf(model)))
 writeFileAtomically(join(folder, 'README.md'), indexPage(models))
