@@ -94,8 +94,8 @@ export function renderKnownBugs(): string {
   ]
   return `# Known bugs on real implementations
 
-With [default options](default-options.md), Counterpoint finds 12 of 14 public bugs of two Raft libraries. This page measures something weaker: whether
-a counterexample can be acted out, given the trace.
+This page measures whether a counterexample can be acted out, given the trace. That is weaker than finding a bug with
+[default options](default-options.md).
 
 The models of the five core protocols have ${rows.length} known bugs. Replaying each bug's shortest counterexample violates a property on some
 implementation for ${rows.length - missed.length} of them. That is not a count of real bugs: it includes planted ones, our own examples, and at least five servers that show the
