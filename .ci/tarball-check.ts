@@ -136,6 +136,10 @@ step("the binary finds the counterexample of the README's model", () => {
   expectText(counterpoint(['check', 'seats.ts'], 1), '4 steps')
 })
 
+step('the queue names the command that installs BullMQ', () => {
+  expectText(runShell('npx --no-install counterpoint check peterson --queue redis://127.0.0.1:0 2>&1', 2), 'npm install bullmq@6')
+})
+
 step('a printed command can be pasted', runPrintedCommand)
 
 step('fuzz needs no further package', () => {
@@ -210,7 +214,7 @@ writeFileSync(join(commonJs, 'tsconfig.json'), JSON.stringify({ compilerOptions 
 const runTool = (name: string, args: readonly string[], cwd: string): string => run(join(commonJs, 'node_modules/.bin', name), args, 0, cwd)
 const pnpm = createProject('pnpm', { type: 'module' }, [cache, 'examples/model-based-testing'])
 const gitUser = createProject('consumer', { type: 'module' }, [])
-const peerRanges = Object.entries(manifest.peerDependencies)
+const peerRanges = Object.entries(manifest.peerDependencies).filter(([name]) => name !== 'bullmq')
 const peerProjects = [
   { age: 'oldest', node: process.execPath, packages: peerRanges.map(([name, range]) => `${name}@${findLowerBound(range)}`) },
   { age: 'intermediate', node: process.execPath, packages: ['vitest@3.0.0', 'fast-check@4'] },

@@ -107,6 +107,7 @@ const isInstalled = (name: string, file: string): boolean =>
     'fast-string-truncated-width',
   ].includes(name) ||
   (name in manifest.devDependencies && file.startsWith('reports/html/page/')) ||
+  (name === 'bullmq' && file.startsWith('cli/jobs/')) ||
   (name in (manifest.peerDependencies ?? {}) && /^(api|traces)$/.test(dirname(file)) && file.includes(`/${name}`))
 const files = listFiles('.')
 const sources = files.filter((file) => /\.tsx?$/.test(file))

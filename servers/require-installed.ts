@@ -12,7 +12,7 @@ export function requireInstalled<T>(programs: T | null, remedy: string): T {
 }
 
 /**
- * Waits for the import of a client library. The clients are optional dependencies, so an installation may omit them.
+ * Waits for the import of a client library. The clients are optional dependencies or peers, so an installation may lack them.
  *
  * @throws UserError `bad-option` with installation instructions if the package is missing; any other error of the import as it is
  */

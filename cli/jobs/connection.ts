@@ -1,5 +1,6 @@
 /** The connection to the Redis or Valkey server that holds the queue. It reconnects by itself, and commands wait until it has. */
 
+import { createRequire } from 'node:module'
 import { isIP } from 'node:net'
 import type { Redis, RedisOptions } from 'ioredis'
 import { clock } from '../../core/clock.ts'
@@ -7,6 +8,7 @@ import { thrownText, UserError } from '../../core/errors.ts'
 import { hasUnescapedPassword, redact, redactUrl } from '../../core/redact.ts'
 import { visible } from '../../core/text/text.ts'
 import { settlesWithin } from '../../core/timers.ts'
+import { requireClient } from '../../servers/require-installed.ts'
 import type { Io } from '../io.ts'
 import { queueTimeouts } from './timeouts.ts'
 
@@ -18,6 +20,8 @@ export interface QueueConnection {
   /** Never waits for the server. Pending commands may never settle. */
   close(): void
 }
+
+const bullmqPackage = 'bullmq@6'
 
 const clientOptions = {
   lazyConnect: true,
@@ -34,9 +38,12 @@ const clientOptions = {
 /** @throws UserError if the address is invalid, a client library is missing, or the server does not accept the connection */
 export async function openQueue(address: string, { env }: Pick<Io, 'env'>): Promise<QueueConnection> {
   const { url, options } = parseAddress(address, env)
-  const [bullmq, ioredis] = await Promise.all([import('bullmq'), import('ioredis')]).catch(() => {
-    throw new UserError('bad-option', '--queue needs BullMQ, which is not installed; run: npm install bullmq ioredis')
-  })
+  const bullmq = await requireClient('BullMQ', bullmqPackage, import('bullmq'))
+  // The peer dependency allows any version, so that a project which has another one for its own jobs can still install this package.
+  const { version } = createRequire(import.meta.url)('bullmq/package.json') as { readonly version: string }
+  if (!/^6\.(9|\d\d+)\./.test(version))
+    throw new UserError('bad-option', `--queue does not work with BullMQ ${version}; run: npm install ${bullmqPackage}`)
+  const ioredis = await requireClient('Redis', 'ioredis', import('ioredis'))
   const redis = new ioredis.Redis(url.href, { ...clientOptions, ...options })
   const explain = (error: unknown): string => visible(redact(explainError(error, redactUrl(url.href)), [address]))
   const failure = new Promise<never>((_, reject) => {
