@@ -17,6 +17,8 @@ interface SentRequest {
   readonly call: RunCall
   readonly connection: ConnectionState
   readonly sql: string
+  /** Returns the request with its parameters. */
+  readonly text: () => string
   readonly accesses: readonly TableAccess[]
   /** Whether `accesses` may be incomplete. */
   readonly isDynamic: boolean
@@ -54,6 +56,7 @@ export class HiddenWindows {
       call,
       connection,
       sql: request.sql ?? '',
+      text: request.text,
       accesses: (database.catalog ?? view.catalog)?.listAccesses(sql, request.text) ?? [],
       isDynamic,
       commitsWithin: plan === 'hidden',
@@ -128,8 +131,9 @@ function canInterfere(request: SentRequest, others: readonly SentRequest[]): boo
 /**
  * Whether the requests of another call can get between the accesses of a request that commits within itself. They cannot if all accesses
  * that conflict with them are in one transaction, which either only locks and writes, or begins with a lock that they take too.
+ * Accesses name only tables, so a lock is known to be on the same row only if the requests are the same.
  */
-function canDivide({ accesses, isDynamic }: SentRequest, others: readonly SentRequest[], hasErrors: boolean): boolean {
+function canDivide({ accesses, isDynamic, text }: SentRequest, others: readonly SentRequest[], hasErrors: boolean): boolean {
   if (isDynamic && others.length > 0) return true
   const rivals = others.flatMap((other) => other.accesses)
   const conflicts = (a: TableAccess, b: TableAccess): boolean =>
@@ -142,7 +146,11 @@ function canDivide({ accesses, isDynamic }: SentRequest, others: readonly SentRe
   const own = accesses.filter(({ transaction }) => first !== undefined && transaction === first.transaction)
   // A plain read before the lock would fix the snapshot too early.
   const [guard] = listLocked(own.slice(0, 1).filter(({ isShared }) => !isShared))
-  if (guard !== undefined && listLocked(rivals).includes(guard)) return false
+  if (
+    guard !== undefined &&
+    others.every((other) => other.text() === text() || !other.accesses.some((rival) => accesses.some((access) => conflicts(access, rival))))
+  )
+    return false
   // An insert takes a shared lock on the row to which it refers, so two transactions that then lock that row can deadlock.
   const raisesLock = (access: TableAccess): boolean =>
     access.kind !== 'read' &&

@@ -424,6 +424,13 @@ describe.skipIf(mariadbSkipNote !== '')(`hidden writes on MariaDB${mariadbSkipNo
     expect(await listUncontrolled(body, other)).toEqual([expect.stringContaining('a procedure (call work())')])
   })
 
+  it('names a procedure whose calls may lock different rows before they read a shared one', async () => {
+    await server.admin(`create or replace procedure buy(buyer int) begin declare seen int; start transaction;
+      select id into seen from words where id = buyer for update; ${read}; ${write}; commit; end`)
+    expect(await listUncontrolled(bump, 'call buy(2)', 'call buy(1)')).toEqual(expect.arrayContaining([expect.stringContaining('buy')]))
+    expect(await listUncontrolled(bump, 'call buy(1)', 'call buy(1)')).toEqual([])
+  })
+
   it('names a batch only if another call can get between its commits', async () => {
     expect(await listUncontrolled(read, undefined, `${bump}; ${bump}`)).toEqual([expect.stringContaining('a batch')])
     expect(await listUncontrolled(read, undefined, `begin; ${bump}; ${bump}; commit; ${order}`)).toEqual([])
