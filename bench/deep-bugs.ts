@@ -3,7 +3,7 @@
  * All times include start-up. The parts are:
  *
  * - `bugs`: the time until the default search reports each model's bug, with a limit of a minute.
- * - `proofs`: the time until the default search has proved a fix, at constants at which it finds the bug.
+ * - `proofs`: the lowest bounds that the report of each bug names, what finding them costs, and the time until the fix is proved there.
  * - `walks`: the speed of swarm walks on the correct models, relative to `simulate`.
  * - `rates`: the states per second of breadth-first search on the correct models, relative to the built release in the folder `RELEASE`.
  * - `overhead`: the CPU time of complete default searches, relative to `bfs`.
@@ -16,7 +16,6 @@ import { parseArgs } from 'node:util'
 import type { CheckResult, Verdict } from 'counterpoint'
 import { buildSync } from 'esbuild'
 import { deepModelNames } from './deep/names.ts'
-import { provedScopes } from './deep/proofs.ts'
 import { type CheckUsage, measurePackagedCheck } from './packaged-check.ts'
 import { formatCount, printMarkdownTable } from './table.ts'
 
@@ -24,7 +23,7 @@ interface Subject {
   /** The name of a file in `deep/`, or of a bundled model. */
   readonly name: string
   readonly isBundled?: true
-  readonly constants?: Readonly<Record<string, number>>
+  readonly constants?: CheckResult['constants']
   readonly flags?: readonly string[]
   /** The folder of the built package that checks it. By default, it is this repository. */
   readonly root?: string
@@ -95,9 +94,12 @@ async function measureBug(subject: Subject): Promise<string[]> {
 }
 
 async function measureProof(subject: Subject): Promise<string[]> {
-  await measureCheck(subject, ['--bug', 'b'], ['violated'])
-  const { result, cpuSeconds, wallSeconds } = await measureCheck(subject, ['--no-probe-bounds'], ['holds'])
-  return [formatSubject(subject), formatCount(result.distinct), cpuSeconds.toFixed(1), wallSeconds.toFixed(1)]
+  const findBug = (...flags: string[]): ReturnType<typeof measureCheck> => measureCheck(subject, ['--bug', 'b', ...flags], ['violated'])
+  const [bare, found] = [await findBug('--no-probe-bounds'), await findBug()]
+  const constants = found.result.lowestBounds?.constants ?? subject.constants ?? {}
+  const { result, cpuSeconds } = await measureCheck({ ...subject, constants }, ['--time', '60s'], ['holds', 'inconclusive'])
+  const proof = result.verdict === 'holds' ? [formatCount(result.distinct), cpuSeconds.toFixed(1)] : ['not proved', '']
+  return [formatSubject({ ...subject, constants }), bare.cpuSeconds.toFixed(1), found.cpuSeconds.toFixed(1), ...proof]
 }
 
 function formatSubject({ name, constants = {}, flags = [] }: Subject): string {
@@ -147,8 +149,8 @@ const parts: Readonly<Record<string, Part>> = {
     measureRow: measureBug,
   },
   proofs: {
-    header: ['model', 'states', 'CPU seconds', 'wall seconds'],
-    subjects: smoke ? [{ name: 'vr-numbers-only', constants: { views: 1, ops: 1, drops: 0 } }] : provedScopes,
+    header: ['model', 'bug without probes, CPU seconds', 'with them', 'states of the fix', 'CPU seconds'],
+    subjects: smoke ? [{ name: 'vr-numbers-only', constants: { views: 1, ops: 2, drops: 0 } }] : deepModels,
     jobs: 1,
     measureRow: measureProof,
   },

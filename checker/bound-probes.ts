@@ -22,7 +22,7 @@ import { pick, sortBy, uniqBy } from '../core/collections.ts'
 import { isUserError } from '../core/errors.ts'
 import { createGap } from '../core/gaps.ts'
 import { recoverLimit } from '../core/halt.ts'
-import { type BugScope, countElements, listBugScopes } from './bug-scopes.ts'
+import { type BugScope, countElements, isMeantToFail, listBugScopes } from './bug-scopes.ts'
 import { watchCheck } from './language/calls/model-scope.ts'
 import { type ConstantDecl, isBound, listRaisableBounds, raiseGenerously } from './language/constants.ts'
 import { programOptionNames } from './language/options.ts'
@@ -30,7 +30,15 @@ import { type Program, program } from './language/program.ts'
 import { isSetByUser, selectConstants } from './language/select-constants.ts'
 import { MismatchError } from './memo/tiers.ts'
 import { listProbeGaps, type ProbeResults } from './search/probe-findings.ts'
-import type { BoundProbe, CheckResult, Limit, ProbeWalks, Progress, ScopeProbe } from './search/result.ts'
+import {
+  type BoundProbe,
+  type CheckResult,
+  holdsExceptWitnesses,
+  type Limit,
+  type ProbeWalks,
+  type Progress,
+  type ScopeProbe,
+} from './search/result.ts'
 import type { Search } from './search/search.ts'
 import { settingsOf, withSettings } from './settings.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
@@ -190,7 +198,7 @@ function divideBudget({ generated }: CheckResult, isBundled: boolean): { readonl
 }
 
 /** Returns the limits of one of `count` series of walks that share some units. */
-function allowWalks(walked: Program, share: number, count = 1): Allowance {
+export function allowWalks(walked: Program, share: number, count = 1): Allowance {
   return { share: share / count, maxStates: (share * unit.work) / estimateStepCost(walked) / count, lengthShare: share }
 }
 
@@ -390,10 +398,8 @@ class Prober {
     if (end === 'complete' || end === 'exhausted') this.#scopeProbes.set(scope, { bugs, constants, isComplete: end === 'complete' })
     if (typeof end !== 'object') return outcome
     if (!changesDesign) this.#recordViolation(end, options)
-    // A bug that has no switch in the code consists of its constants, so the model is meant to fail with them.
-    const hasSwitch = bugs.some((bug) => this.#instance.readBugs.has(bug) || end.readBugs.has(bug))
-    if (hasSwitch || !changesDesign) this.#scopeProbes.set(scope, { bugs, constants, property: end.property, options })
-    else this.#scopeProbes.delete(scope)
+    if (isMeantToFail(scope, (bug) => this.#instance.readBugs.has(bug) || end.readBugs.has(bug))) this.#scopeProbes.delete(scope)
+    else this.#scopeProbes.set(scope, { bugs, constants, property: end.property, options })
     return outcome
   }
 
@@ -564,7 +570,7 @@ export function* runProbe(
       ),
     )
     const result = yield* prepared.run
-    const { violations, limit, distinct, generated, levels, walks, properties, actions } = result
+    const { violations, limit, distinct, generated, levels, walks, actions } = result
     if (isOverBudget()) return exhausted
     const walkedPart = violations.length > 0 ? Math.min(1, generated / maxStates) : 1
     const spent = isBfs ? Math.max(measureWork(), distinct / unit.states) : walkedPart * share
@@ -572,9 +578,7 @@ export function* runProbe(
     const counts = { spent, levels: levels.slice(0, -1), walks: walks ?? 0, readConstants, actions }
     if (violations[0] !== undefined) return { end: { ...createFinding(violations[0].property, generated), result }, ...counts }
     if (limit !== null && limit !== 'states' && limit !== 'walks') return { end: limit, ...counts }
-    // Other constants may leave a `sometimes` property without a witness.
-    const holds = Object.values(properties).every(({ kind, verdict }) => kind === 'sometimes' || verdict === 'holds')
-    return { end: isBfs && limit === null && holds ? 'complete' : 'exhausted', ...counts }
+    return { end: isBfs && limit === null && holdsExceptWitnesses(result) ? 'complete' : 'exhausted', ...counts }
   } catch (error) {
     if (prepared === undefined && isUserError(error)) return { end: 'unusable', spent: 0, levels: [] }
     // Only a check repeats its search in another way of evaluation.

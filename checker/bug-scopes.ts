@@ -81,6 +81,11 @@ function resolveScope(instance: Program, options: ProgramOptions, bug: string): 
   }
 }
 
+/** Returns whether a violation in a scope is expected. A bug that has no switch in the code consists of its constants. */
+export function isMeantToFail({ bugs, changesDesign }: BugScope, hasSwitch: (bug: string) => boolean): boolean {
+  return changesDesign && !bugs.some(hasSwitch)
+}
+
 /** Counts the elements of `each` in all actions, which grow with the number of processes. */
 export function countElements({ actions }: Program): number {
   return actions.flatMap(({ each }) => each).length

@@ -1,64 +1,28 @@
 /**
  * Tests the apparent causes of a counterexample by searching variants of its model: without a fault that it contains, or with more fairness.
- * These searches are probes, like those of bound-probes.ts, so their budget is counted and their findings do not depend on the machine.
  */
 
 import { pick, sortBy } from '../core/collections.ts'
-import { finish } from '../core/generators.ts'
-import { defaultTimeMs, runProbe, shareMin, unit } from './bound-probes.ts'
+import { shareMin } from './bound-probes.ts'
 import { replayStates, simulation } from './interpreter/simulation.ts'
-import type { ProgramAction } from './language/actions.ts'
-import { watchCheck } from './language/calls/model-scope.ts'
 import { isBound } from './language/constants.ts'
 import type { Model } from './language/model.ts'
 import { type Program, program } from './language/program.ts'
 import type { Trace } from './language/trace.ts'
 import { classifyAction } from './liveness/causes.ts'
 import { findBoundedAction, ignoreRejection } from './liveness/raised-bounds.ts'
-import { prepareSearch } from './run-search.ts'
+import { findLowestBounds } from './lowest-bounds.ts'
+import { summarizeCheck } from './search/caveats.ts'
 import type { CheckResult, NeedlessFaults } from './search/result.ts'
+import { settingsOf } from './settings.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
+import { type ProbeLimits, type Variant, VariantProber } from './variant-prober.ts'
 
 /** The number of units for all probes of one question. Each probe may use half of them. */
 const budget = 3
 
-/** Searches variants of a compiled model for a violation of one property, until the budget is spent. */
-class VariantProber {
-  readonly #instance: Program
-  readonly #options: CheckOptions
-  #remaining = budget
-
-  constructor(instance: Program, property: string, limits: Pick<CheckOptions, 'signal' | 'memoryBytes' | 'timeMs'> = {}) {
-    this.#instance = instance
-    this.#options = {
-      timeMs: defaultTimeMs,
-      ...limits,
-      ...pick(instance, ['bugs', 'fairness']),
-      boundary: !instance.ignoresBoundary,
-      properties: [property],
-      strategy: 'bfs',
-      symmetry: false,
-      reduce: false,
-      checkPurity: false,
-      // A short probe ends before a cache could beat the direct evaluation of plain fields.
-      memoize: instance.shape.fields === undefined,
-    }
-  }
-
-  /** Returns the property's verdict with other actions and constants. */
-  decide(adapt: (action: ProgramAction) => ProgramAction, constants: CheckOptions['constants'] = {}): CheckResult['verdict'] {
-    const instance = this.#instance
-    const share = Math.min(this.#remaining, budget / 2)
-    if (share < shareMin) return 'inconclusive'
-    const options = { ...this.#options, constants: { ...instance.constants, ...constants } }
-    const run = runProbe(instance, options, { share, maxStates: share * unit.states }, (variant, given) =>
-      prepareSearch({ ...variant, actions: variant.actions.map(adapt) }, given),
-    )
-    const { end, spent } = finish(watchCheck(instance.model, false, run))
-    if (end === 'time') this.#remaining = 0
-    this.#remaining -= spent
-    return typeof end === 'object' && end.property !== null ? 'violated' : end === 'complete' ? 'holds' : 'inconclusive'
-  }
+function searchVariant(prober: VariantProber, variant: Variant): ReturnType<VariantProber['search']> {
+  return prober.search(variant, Math.max(shareMin, Math.min(prober.remaining, budget / 2)))
 }
 
 /**
@@ -68,41 +32,53 @@ class VariantProber {
  */
 export function probeFairness(instance: Program, property: string, suggested: readonly string[]): readonly string[] {
   if (suggested.length === 0) return []
-  const prober = new VariantProber({ ...instance, fairness: true }, property)
-  const decideWithout = (excluded: string | null): CheckResult['verdict'] =>
-    prober.decide((action) => {
-      if (action.name === excluded || classifyAction(action) === 'fault') return action
-      return { ...action, unit: undefined, fair: action.over !== null || action.fair === 'each' ? 'each' : 'strong' }
+  const prober = new VariantProber({ ...instance, fairness: true }, property, budget)
+  const decideWithout = (excluded: string | null): ReturnType<VariantProber['search']> =>
+    searchVariant(prober, {
+      adapt: (action) => {
+        if (action.name === excluded || classifyAction(action) === 'fault') return action
+        return { ...action, unit: undefined, fair: action.over !== null || action.fair === 'each' ? 'each' : 'strong' }
+      },
     })
   const verdict = decideWithout(null)
-  if (verdict === 'violated') return []
+  if (typeof verdict === 'object') return []
   const needed = verdict === 'holds' && suggested.length > 1 ? suggested.filter((name) => decideWithout(name) !== 'holds') : []
   return needed.length > 0 ? needed : suggested
 }
 
-/** Removes the faults of a check's first counterexample one after another, and returns those without which its property is still violated. */
-export function probeFaults(
-  model: Model,
-  { violations, limit, seconds }: CheckResult,
-  options: CheckOptions,
-): Pick<CheckResult, 'needlessFaults'> {
-  const trace = violations[0]?.trace
-  const timeMs = (options.timeMs ?? Infinity) - 1000 * seconds
-  if (trace === undefined || limit === 'interrupted' || timeMs <= 0) return {}
-  const { property } = trace
+/** Adds to a result the faults that its first counterexample does not need, and the lowest constants that allow the violation. */
+export function probeCounterexample(model: Model, result: CheckResult, options: CheckOptions): CheckResult {
+  const { clock } = settingsOf(options)
+  const started = clock.now()
+  const trace = result.violations[0]?.trace
+  const timeMs = (options.timeMs ?? Infinity) - 1000 * result.seconds
+  if (trace === undefined || result.limit === 'interrupted' || options.signal?.aborted || timeMs <= 0) return result
   const instance = program(model, pick(trace, ['constants', 'bugs', 'fairness', 'boundary']))
-  const prober = new VariantProber(instance, property, {
-    ...pick(options, ['signal', 'memoryBytes']),
-    timeMs: Math.min(timeMs, defaultTimeMs),
+  const limits = { ...pick(options, ['signal', 'memoryBytes']), timeMs }
+  const faultless = removeFaults(instance, trace, limits)
+  const hasBounds = instance.tlc === null && !model.spec.isGenerated
+  const lowestBounds = hasBounds ? ignoreRejection(() => findLowestBounds(instance, result, faultless?.trace ?? null, limits)) : null
+  const seconds = result.seconds + (clock.now() - started) / 1000
+  return summarizeCheck({
+    ...result,
+    ...(faultless && { needlessFaults: faultless.needless }),
+    ...(lowestBounds && { lowestBounds }),
+    seconds,
   })
-  let needless: NeedlessFaults = { property, actions: [], constants: {} }
+}
+
+/** Removes the faults of a counterexample one after another. Returns those without which its property is still violated, and how. */
+function removeFaults(instance: Program, trace: Trace, limits: ProbeLimits): { needless: NeedlessFaults; trace: Trace } | null {
+  const { property } = trace
+  const prober = new VariantProber(instance, property, budget, limits)
+  let last: { needless: NeedlessFaults; trace: Trace } = { needless: { property, actions: [], constants: {} }, trace }
   for (const { action, bounds } of ignoreRejection(() => listFaults(instance, trace)) ?? []) {
-    const actions = [...needless.actions, action]
-    const constants = { ...needless.constants, ...Object.fromEntries(bounds.map((bound) => [bound, 0] as const)) }
-    const disable = (one: ProgramAction): ProgramAction => (actions.includes(one.name) ? { ...one, each: [] } : one)
-    if (prober.decide(disable, constants) === 'violated') needless = { property, actions, constants }
+    const actions = [...last.needless.actions, action]
+    const constants = { ...last.needless.constants, ...Object.fromEntries(bounds.map((bound) => [bound, 0] as const)) }
+    const found = searchVariant(prober, { adapt: (one) => (actions.includes(one.name) ? { ...one, each: [] } : one), constants })
+    if (typeof found === 'object') last = { needless: { property, actions, constants }, trace: found.trace }
   }
-  return needless.actions.length > 0 ? { needlessFaults: needless } : {}
+  return last.trace === trace ? null : last
 }
 
 /**

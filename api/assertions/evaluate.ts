@@ -6,7 +6,13 @@
  */
 
 import { type CheckOptions, type CheckResult, check, isModel, type Model, type Verdict } from '../../checker/index.ts'
-import { describeDefaultBounds, describeNeedlessFaults, describeVerdict, probeFaults } from '../../checker/internal.ts'
+import {
+  describeDefaultBounds,
+  describeLowestBounds,
+  describeNeedlessFaults,
+  describeVerdict,
+  probeCounterexample,
+} from '../../checker/internal.ts'
 import { acceptGaps, type Caveats, describeOpenGaps, describeWarningFailure, formatCaveats, printCaveats } from '../../core/caveats.ts'
 import type { AcceptOptions, SharedCheckOptions } from '../../core/check-options.ts'
 import { clock } from '../../core/clock.ts'
@@ -209,8 +215,8 @@ function describeCheck(model: Model, result: CheckResult, options: CheckOptions)
     ([name, { verdict, message }]) => `${name}: ${verdict}${verdict === 'holds' || message === null ? '' : ` (${message})`}`,
   )
   const [violation] = result.violations
-  // Only a test that fails pays for this search, so it runs by default.
-  const faults = describeNeedlessFaults(options.probeBounds === undefined ? probeFaults(model, result, options) : result)
+  // Only a test that fails pays for these searches, so they run by default.
+  const probed = options.probeBounds === undefined ? probeCounterexample(model, result, options) : result
   const gaps = result.gaps.flatMap((gap) => {
     const command = gap.options === undefined ? [] : `To test it, add the options ${JSON.stringify(gap.options)}.`
     return gap.isAccepted ? [] : formatCaveats({ gaps: [gap] }).concat(command)
@@ -220,7 +226,8 @@ function describeCheck(model: Model, result: CheckResult, options: CheckOptions)
     ...describeDefaultBounds(result),
     ...gaps,
     ...verdicts,
-    ...faults,
+    ...describeNeedlessFaults(probed),
+    ...describeLowestBounds(probed),
     ...(violation ? ['', showTrace(model, violation.trace)] : []),
   ].join('\n')
 }

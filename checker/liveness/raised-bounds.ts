@@ -90,7 +90,7 @@ export function ignoreRejection<T>(compute: () => T): T | null {
 }
 
 /** Returns the counterpart of an execution's initial state. A slot that cannot keep its value takes the alternative at the same position. */
-function findInitialState(sim: Simulation, run: InterpretedRun): State | null {
+export function findInitialState(sim: Simulation, run: InterpretedRun): State | null {
   const original = run.sim.program
   const before = run.sim.record(run.states[0] as State)
   const values = sim.program.shape.slots.map((slot): [string, Json] => {
@@ -116,7 +116,7 @@ function takeSteps(sim: Simulation, initial: State, { steps }: LassoRun): State[
 }
 
 /** Counts a JSON value and all values nested in it. */
-function countValues(value: unknown): number {
+export function countValues(value: unknown): number {
   return typeof value === 'object' && value !== null ? Object.values(value).reduce<number>((sum, part) => sum + countValues(part), 1) : 1
 }
 

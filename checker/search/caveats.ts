@@ -4,7 +4,7 @@ import { acceptGaps, describeOpenGaps, type SharedCheckResult, summarize } from 
 import { pick } from '../../core/collections.ts'
 import { joinWithAnd, plural } from '../../core/text/quantities.ts'
 import { formatConstants } from '../language/constants.ts'
-import { describeUnfinishedProbes } from './probe-findings.ts'
+import { describeScopeChecks, describeUnfinishedProbes } from './probe-findings.ts'
 import { type CheckResult, isSuccess, type Limit, type PropertyResult } from './result.ts'
 
 /** Returns the result with its `summary`. Call it again after changing the verdict or the caveats. */
@@ -12,7 +12,14 @@ export function summarizeCheck<Result extends Omit<CheckResult, 'summary'>>(resu
   return {
     ...result,
     ...summarize(
-      [describeVerdict(result), ...describeDefaultBounds(result), ...describeUnfinishedProbes(result), ...describeNeedlessFaults(result)],
+      [
+        describeVerdict(result),
+        ...describeDefaultBounds(result),
+        ...describeUnfinishedProbes(result),
+        ...describeScopeChecks(result),
+        ...describeNeedlessFaults(result),
+        ...describeLowestBounds(result),
+      ],
       result,
     ),
   }
@@ -27,11 +34,12 @@ export function applyGaps(result: CheckResult, accept: readonly string[] | undef
   return { ...judged, verdict: 'inconclusive', reason, ...(result.sample && { sample: { ...result.sample, isAccepted: false } }) }
 }
 
-/** Returns a line about the search that held before a violation beyond its bounds was found, or no line if there was none. */
+/** Returns a line about the search with the default bounds if the violation lies beyond them, and otherwise no line. */
 export function describeDefaultBounds({ beyondBounds }: Pick<CheckResult, 'beyondBounds'>): string[] {
   if (beyondBounds === undefined) return []
-  const { constants, distinct } = beyondBounds.within
+  const { constants, distinct, limit } = beyondBounds.within
   const defaults = formatConstants(pick(constants, Object.keys(beyondBounds.constants)))
+  if (limit !== null) return [`the search with the default ${defaults} did not finish (${plural(distinct, 'state')})`]
   return [`no violation with the default ${defaults} (${plural(distinct, 'state')}); if that is all you mean to check, set it yourself`]
 }
 
@@ -48,6 +56,12 @@ export function describeNeedlessFaults({ needlessFaults }: Pick<CheckResult, 'ne
   const { property, actions, constants } = needlessFaults
   const bounds = formatConstants(constants)
   return [`${property} is also violated without ${joinWithAnd(actions)}${bounds && ` (${bounds})`}`]
+}
+
+/** Returns a line that names the lowered constants with which the first counterexample's property is still violated, or no line. */
+export function describeLowestBounds({ lowestBounds }: Pick<CheckResult, 'lowestBounds'>): string[] {
+  if (lowestBounds === undefined) return []
+  return [`the lowest bounds found for this violation: ${formatConstants(lowestBounds.lowered)}`]
 }
 
 export function describeStop(limit: Limit): string {

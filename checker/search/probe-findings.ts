@@ -1,7 +1,7 @@
 /** Describes what the searches beyond the bounds of a check have found and covered; see ../bound-probes.ts. */
 import { uniqBy } from '../../core/collections.ts'
 import { createGap, type Gap } from '../../core/gaps.ts'
-import { plural } from '../../core/text/quantities.ts'
+import { joinWithAnd, plural } from '../../core/text/quantities.ts'
 import { formatConstants } from '../language/constants.ts'
 import type { BoundProbe, CheckResult, ScopeProbe } from './result.ts'
 
@@ -22,7 +22,13 @@ export function listProbeGaps({ probes = [], scopeProbes = [] }: ProbeResults): 
 }
 
 /** Returns a line that says where else no violation was found, or `null` if there is no such place. */
-export function describeProbeCoverage({ probes = [], scopeProbes = [], probeWalks }: ProbeResults): string | null {
+export function describeProbeCoverage({
+  probes = [],
+  scopeProbes = [],
+  probeWalks,
+  limit,
+}: ProbeResults & Pick<CheckResult, 'limit'>): string | null {
+  if (limit !== null) return null
   const finished = probes.filter(({ isComplete }) => isComplete)
   const countBugs = (scopes: readonly ScopeProbe[]): number => scopes.flatMap(({ bugs }) => bugs).length
   const [covered, all] = [countBugs(scopeProbes.filter(({ isComplete }) => isComplete)), countBugs(scopeProbes)]
@@ -36,6 +42,15 @@ export function describeProbeCoverage({ probes = [], scopeProbes = [], probeWalk
     ...describeUnfinishedProbes({ probes }),
   ]
   return parts.join('; ') || null
+}
+
+/** Returns a line for each scope of known bugs in which a check that did not finish has found no violation. */
+export function describeScopeChecks({ scopeProbes = [], limit }: Pick<CheckResult, 'scopeProbes' | 'limit'>): string[] {
+  return (limit === null ? [] : scopeProbes).flatMap(({ bugs, constants, isComplete }) => {
+    if (isComplete === undefined) return []
+    const owners = `the constants of the known ${bugs.length === 1 ? 'bug' : 'bugs'} ${joinWithAnd(bugs)}`
+    return `${isComplete ? 'proved' : 'searched only in part'} with ${formatConstants(constants)}, ${owners}`
+  })
 }
 
 /** Returns a line that names the bounds beyond which a search ran out of its budget, or no line. */

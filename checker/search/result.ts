@@ -32,6 +32,10 @@ export interface Progress {
   readonly budgetSpent?: number
   /** Whether the extra searches of the option `probeBounds` are running. The check's own search then holds, and the counts are its final ones. */
   readonly isProbing?: true
+  /** Whether the search seems too large to finish, and is suspended for checks with the constants of known bugs; see `probeBounds`. */
+  readonly isCheckingScopes?: true
+  /** The results of those checks, once the search has resumed. */
+  readonly scopeProbes?: readonly ScopeProbe[]
   /** Whether a sample of the states has shown that the search would gain from the option `reduce`. */
   readonly suggestsReduce?: true
   /** The progress of a second search that infers obsolete messages. It is absent unless the default search has started one. */
@@ -91,14 +95,14 @@ export interface BoundProbe {
   readonly isCutShort?: true
   /** The options that reproduce the violation or the error, if they are added to those of the check. */
   readonly options?: {
-    readonly strategy: Strategy
+    readonly strategy?: Strategy
     readonly symmetry?: false
     readonly constants?: Readonly<Record<string, unknown>>
     readonly boundary?: false
   }
 }
 
-/** A search with the constants that known bugs declare, but without those bugs, after a check that holds. */
+/** A search with the constants that known bugs declare, but without those bugs, in a check that holds or is too large to finish. */
 export interface ScopeProbe extends Omit<BoundProbe, 'raised' | 'alsoRaised'> {
   /** The bugs that declare the constants. Empty if walks have raised the bounds among them. */
   readonly bugs: readonly string[]
@@ -124,6 +128,16 @@ export interface NeedlessFaults {
   readonly constants: Readonly<Record<string, 0>>
 }
 
+/** The lowest bounds and numbers of nodes with which a property was found to be violated. A fix is much easier to prove with them. */
+export interface LowestBounds {
+  /** The violated property. */
+  readonly property: string
+  /** The constants that are lower than in the check. */
+  readonly lowered: Readonly<Record<string, ConstantValue>>
+  /** All values that differ from the model's defaults. They suit the option `constants`, and the `constants` of a known bug. */
+  readonly constants: Readonly<Record<string, ConstantValue>>
+}
+
 /** The verdict of a check, with its counterexamples, gaps and statistics. */
 export interface CheckResult extends SharedCheckResult {
   readonly model: string
@@ -132,7 +146,7 @@ export interface CheckResult extends SharedCheckResult {
   /** The constants that the model chose to suit the check, with the reasons. Absent if there are none. */
   readonly derived?: readonly DerivedConstants[]
   /**
-   * Present if the search with the default bounds holds, and one of the option `probeBounds` has found a violation. The other members
+   * Present if the search with the default bounds holds or did not finish, and one of the option `probeBounds` has found a violation. The other members
    * then describe the second search.
    */
   readonly beyondBounds?: {
@@ -280,11 +294,21 @@ export interface CheckResult extends SharedCheckResult {
    * without them has violated the same property. Absent if no such search ran or found a violation, which does not prove that a fault is needed.
    */
   readonly needlessFaults?: NeedlessFaults
+  /**
+   * Where to check the fix of the first counterexample, with the option `probeBounds`. Absent if no constant could be lowered. The
+   * searches are short, so still lower constants may allow the violation.
+   */
+  readonly lowestBounds?: LowestBounds
 }
 
 /** Whether a check has succeeded: it holds, or its sample is accepted. */
 export function isSuccess({ verdict, sample }: Pick<CheckResult, 'verdict' | 'sample'>): boolean {
   return verdict === 'holds' || sample?.isAccepted === true
+}
+
+/** Returns whether all properties hold but those of kind `sometimes`, which other constants than a model's own may leave without a witness. */
+export function holdsExceptWitnesses({ properties }: Pick<CheckResult, 'properties'>): boolean {
+  return Object.values(properties).every(({ kind, verdict }) => kind === 'sometimes' || verdict === 'holds')
 }
 
 /** Returns whether the counts and traces of a check are those of a search that has inferred obsolete messages. */

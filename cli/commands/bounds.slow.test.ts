@@ -66,3 +66,32 @@ describe('a violation outside the boundary', () => {
     expect((await run(`${sweep} --accept outside-boundary:enough --fail-on-warning`)).status).toBe(0)
   })
 })
+
+describe('the lowest bounds of a counterexample', () => {
+  writeFileSync(
+    join(cwd, 'shop.mjs'),
+    `import { defineModel } from 'counterpoint'
+    export default defineModel({
+      name: 'shop',
+      about: 'Customers book one seat, and browse',
+      constants: { customers: { default: 9, isBound: true }, visits: { default: 50, isBound: true } },
+      bugs: { unchecked: 'Booking does not look' },
+      state: () => ({ asked: 0, booked: 0, visits: 0 }),
+      actions: (on, c, bug) => ({
+        book: on.action({ when: (s) => s.asked < c.customers, then(s) { s.asked++; if (bug('unchecked') || s.booked === 0) s.booked++ } }),
+        browse: on.action({ when: (s) => s.visits < c.visits, then(s) { s.visits++ } }),
+      }),
+      properties: (on) => ({ enough: on.always((s) => s.booked <= 1), busy: on.sometimes((s) => s.visits === 3) }),
+    })`,
+  )
+
+  it('come with the constants to record, and a command that proves the fix', async () => {
+    const { stdout } = await run('check shop.mjs --bug unchecked')
+    expect(stdout).toContain('the lowest bounds found for this violation: customers=2 visits=0')
+    expect(stdout).toContain('give the known bug unchecked constants: { customers: 2, visits: 0 }')
+    const command = /^check a fix: +counterpoint (.*)$/m.exec(stdout)?.[1] ?? ''
+    expect(command).toBe('check shop.mjs --set customers=2 --set visits=0 --property enough')
+    expect((await run(command)).status).toBe(0)
+    expect((await run(`${command} --bug unchecked`)).status).toBe(1)
+  })
+})

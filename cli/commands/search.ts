@@ -6,6 +6,7 @@ import {
   exploreWithDefaults,
   isWalkStrategy,
   planSearch,
+  probeCounterexample,
   programForCheck,
   reportedFindings,
 } from '../../checker/internal.ts'
@@ -60,15 +61,14 @@ export async function search(
     const isParallel = workers > 1 && strategy !== 'bfs' && planSearch(programForCheck(model, options), options, caller).workers > 1
     const walked =
       isParallel && (await (await import('../jobs/parallel-walks.ts')).runParallelWalks(model, request, progress, interruption.signal, io))
+    const probing = { probeBounds: probesByDefault, ...options, signal: interruption.signal }
     const run = exploreWithDefaults(
       model,
       {
-        probeBounds: probesByDefault,
-        ...options,
+        ...probing,
         ...(walked && { walked }),
         ...(walkThread && { walkThread }),
         ...(threads && { startThread: threads.start }),
-        signal: interruption.signal,
       },
       caller,
     )
@@ -76,9 +76,10 @@ export async function search(
       if (counts.generated > smallSearchMax || counts.isProbing) io.tuneCompiler?.()
       progress.report(counts)
     })
+    const probe = (last: CheckResult): CheckResult => (probing.probeBounds ? probeCounterexample(model, last, probing) : last)
     const found = reportedFindings(result)
     const { minimize = needsMinimization(result) } = request
-    if (!minimize || found.length === 0 || interruption.signal.aborted) return { result, minimal: null }
+    if (!minimize || found.length === 0 || interruption.signal.aborted) return { result: probe(result), minimal: null }
     const now = clock(io)
     const started = now()
     const end = started + minimizationLimits.timeMs
@@ -86,7 +87,7 @@ export async function search(
       progress.show(`minimizing the counterexample: ${plural(left, 'step')} left`)
       return interruption.signal.aborted || now() > end ? 'stop' : undefined
     })
-    return { result: { ...minimized, seconds: result.seconds + (now() - started) / 1000 }, minimal: isMinimal }
+    return { result: probe({ ...minimized, seconds: result.seconds + (now() - started) / 1000 }), minimal: isMinimal }
   } finally {
     progress.clear()
     interruption.end()

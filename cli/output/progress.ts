@@ -75,6 +75,7 @@ export function progressText(progress: Progress, isWalking = false): string {
   const { distinct, frontier, depth, seconds, memoryBytes, earlier = 0, expected, growing = [], walks, budgetSpent } = progress
   const percent = Math.floor(100 * (budgetSpent ?? 0))
   if (progress.isProbing) return `provisional: no violation in ${plural(distinct, 'state')}; searching beyond the bounds, ${percent}%`
+  if (progress.isCheckingScopes) return `no violation in ${plural(distinct, 'state')} so far; checking with the constants of the known bugs`
   const all = expected
     ? ` of ${expected.least > distinct ? formatEstimate(expected.least) : 'perhaps up'} to ${formatEstimate(expected.most)}`
     : ''
@@ -84,7 +85,14 @@ export function progressText(progress: Progress, isWalking = false): string {
   const left = frontier > unlimitedWalks / 2 ? '' : `, ${formatCount(frontier)} ${isWalking ? 'walks left' : 'to explore'}`
   const walked = walks ? ` and ${plural(walks, 'walk')}` : ''
   const budget = budgetSpent === undefined ? '' : `${percent}% of the sample: `
-  return `${budget}${describeProof(progress)}${formatCount(distinct)}${all} states${rate}${walked}${grown}${left}, up to ${formatSteps(depth)}, ${formatSeconds(seconds)}, ${formatBytes(memoryBytes)}`
+  return `${budget}${describeScopes(progress)}${describeProof(progress)}${formatCount(distinct)}${all} states${rate}${walked}${grown}${left}, up to ${formatSteps(depth)}, ${formatSeconds(seconds)}, ${formatBytes(memoryBytes)}`
+}
+
+function describeScopes({ scopeProbes = [] }: Progress): string {
+  const violated = scopeProbes.find(({ property }) => property)
+  if (violated !== undefined) return `${violated.property} is violated with the constants of ${violated.bugs[0]} (Ctrl-C shows it); `
+  const proved = scopeProbes.flatMap(({ bugs, isComplete }) => (isComplete ? bugs : []))
+  return proved.length === 0 ? '' : `proved for ${plural(proved.length, 'known bug')}; `
 }
 
 function describeProof({ proof }: Progress): string {

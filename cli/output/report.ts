@@ -1,7 +1,7 @@
 /** The text report of a check: the verdict, the counterexamples, the summary, and the follow-up commands. */
 
 import type { CheckResult, Model, Program, Trace } from '../../checker/index.ts'
-import { describeNeedlessFaults, isInferred, reportedFindings } from '../../checker/internal.ts'
+import { describeLowestBounds, describeNeedlessFaults, isInferred, reportedFindings } from '../../checker/internal.ts'
 import { pick } from '../../core/collections.ts'
 import type { Gap } from '../../core/gaps.ts'
 import { plural } from '../../core/text/quantities.ts'
@@ -12,6 +12,7 @@ import { minimizationLimits } from '../../traces/document/minimize.ts'
 import { showTrace } from '../../traces/drawing/show.ts'
 import type { TextOutputOptions } from '../io.ts'
 import { commandText } from './command-text.ts'
+import { describeBugConstants, suggestFixCheck } from './fix-check.ts'
 import { commandLines, commandsAfterCheck } from './next-commands.ts'
 import { type CheckRequest, changeRequest, driverOptions, reproduceCommand } from './reproduce.ts'
 import { isShortPass, summaryText, verdictText } from './summary.ts'
@@ -27,6 +28,8 @@ export interface ReportContext {
   readonly printing: TextOutputOptions
   /** The formatted list of the anomalies that the design allows, if the model has one. */
   readonly anomalies?: string | undefined
+  /** Whether the model is in a file that the user can edit. */
+  readonly isOwnModel?: boolean
 }
 
 export function reportText(result: CheckResult, instance: Program, context: ReportContext): string {
@@ -39,7 +42,7 @@ export function reportText(result: CheckResult, instance: Program, context: Repo
   const parts = [`${verdict}${formatGaps(result, request, printing)}`]
   for (const [i, { trace, part }] of found.entries()) {
     const number = found.length > 1 ? `counterexample ${i + 1} of ${found.length}\n\n` : ''
-    const note = `${minimalNote(minimal)}${describeOrigin(result, trace)}${i === 0 ? formatNeedlessFaults(result, printing) : ''}`
+    const note = `${minimalNote(minimal)}${describeOrigin(result, trace)}${i === 0 ? formatVariants(result, printing) : ''}`
     parts.push(`${number}${drawTrace(instance.model, { ...trace, part }, context)}${note}`)
   }
   parts.push(summaryText({ ...result, gaps: [] }, instance, printing, { maxViolations: request.maxViolations, verbose }))
@@ -55,8 +58,11 @@ export function reportText(result: CheckResult, instance: Program, context: Repo
     ...suggestPresets(result, instance, request),
     ...suggestAfterLimit(result, instance, request),
   ]
-  const commands = found.length === 0 ? afterPass : [...next, ...others]
-  return [...parts, ...(commands.length === 0 ? [] : [commandLines(commands)])].join('\n')
+  const commands = found.length === 0 ? afterPass : [...next, ...others, ...suggestFixCheck(result, instance, request)]
+  return [
+    ...parts,
+    ...(commands.length === 0 ? [] : [commandLines(commands) + describeBugConstants(result, context.isOwnModel === true)]),
+  ].join('\n')
 }
 
 /** Draws a trace. Its title repeats the report's header, so a model with a compact display does without it. */
@@ -87,8 +93,8 @@ function describeOrigin(result: CheckResult, trace: Trace): string {
   return isInferred(result) ? 'a reduced search found this trace, so a shorter one may exist\n' : ''
 }
 
-function formatNeedlessFaults(result: CheckResult, { width, colour }: TextOutputOptions): string {
-  return describeNeedlessFaults(result)
+function formatVariants(result: CheckResult, { width, colour }: TextOutputOptions): string {
+  return [...describeNeedlessFaults(result), ...describeLowestBounds(result)]
     .map((line) => renderLines(wrap([span(visible(line), 'bold')], { width, indent: 2 }), colour))
     .join('')
 }

@@ -8,6 +8,7 @@ import {
   describeBuiltInChecks,
   describeDefaultBounds,
   describeProbeCoverage,
+  describeScopeChecks,
   doesNotHold,
   formatConstants,
   isInferred,
@@ -339,6 +340,7 @@ function qualifierLines(result: CheckResult, program: Program, stopped: boolean,
     lines.push(`the search did not follow ${plural(outside, 'step')} that would leave the boundary`)
   const coverage = describeProbeCoverage(result)
   if (coverage !== null && !isShort) lines.push(coverage)
+  lines.push(...describeScopeChecks(result))
   if (result.growing.length > 0)
     lines.push(`still growing: ${result.growing.slice(0, 3).join(', ')}; if the growth is unbounded, ${suggestBound(program)}`)
   if (limit === 'memory' && (strategy === 'random' || strategy === 'pct'))
