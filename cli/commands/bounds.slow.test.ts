@@ -89,7 +89,7 @@ describe('the lowest bounds of a counterexample', () => {
     const { stdout } = await run('check shop.mjs --bug unchecked')
     expect(stdout).toContain('the lowest bounds found for this violation: customers=2 visits=0')
     expect(stdout).toContain('give the known bug unchecked constants: { customers: 2, visits: 0 }')
-    const command = /^check a fix: +counterpoint (.*)$/m.exec(stdout)?.[1] ?? ''
+    const command = /^check fix: +counterpoint (.*)$/m.exec(stdout)?.[1] ?? ''
     expect(command).toBe('check shop.mjs --set customers=2 --set visits=0 --property enough')
     expect((await run(command)).status).toBe(0)
     expect((await run(`${command} --bug unchecked`)).status).toBe(1)

@@ -78,7 +78,7 @@ const labels: Readonly<Record<string, string>> = {
   'Save the trace': 'save',
   'Replay the trace': 'replay',
   'Save and replay the trace': 'replay',
-  'Check a fix with the lowest bounds': 'check a fix',
+  'Check a fix with the lowest bounds': 'check fix',
   'Explore the trace': 'explore',
   'Run one node alone': 'one node',
   'Generate this report': 'report',

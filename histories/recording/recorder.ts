@@ -202,8 +202,12 @@ export function describeError(error: unknown): string {
 /** Matches the errors that the runtime raises for a mistake in the test's own code, and that of `fetch` for any broken connection. */
 const runtimeError = /^ReferenceError|^TypeError: (?:Cannot (?:read|set|destructure) |fetch failed|.* is not (?:a function|iterable))/
 
-/** Matches the errors of a node that cannot reach agreement with the others, whatever the state of the object. */
-const replicationError = /leader|follower|quorum|majority|not (?:the |a )?primary/i
+/**
+ * Matches the errors of a node that cannot reach agreement with the others, whatever the state of the object. A leader or a follower alone
+ * is not enough, because the object may be about those.
+ */
+const replicationError =
+  /(?:not?|unknown|lost)[ _]?(?:the |a |known )?(?:leader|primary)|leader[ _]?(?:is )?(?:changed|unknown|not)|is a follower|quorum|majority/i
 
 /** Whether the error is about the connection, the replication or the test, so that it cannot be the object's answer. */
 export function isUnrelatedError(text: string): boolean {
