@@ -257,6 +257,7 @@ describe('a violation', () => {
       linearizable: bag,
     })
     expect((await findFailure(createOptions(1))).message).toMatch(/not linearizable.*failures of put as refusals/s)
+    expect((await findFailure(createOptions(2, 'too many followers'))).message).toMatch(/not linearizable/)
     for (const outage of [undefined, 'not the leader', 'NotLeaderError', 'no quorum', 'connection refused', 'warming up'])
       expect((await checkBriefly(createOptions(2, outage))).untested).toEqual([])
   })
