@@ -209,7 +209,7 @@ class Processes implements ProcessActions {
       if (target === 'done' && this.options.respawns) this.#reset(s, name, id)
       else me.at = target === 'done' ? target : this.#requireLabel(target, 'returned')
     }
-    const guard = { when: markGenerated(isDue, { own: null, also: `${name} at ${label}` }), ...(fair && { fair }) }
+    const guard = { when: markGenerated(isDue, { own: null, also: `${name} to be at ${label}` }), ...(fair && { fair }) }
     if (receive === undefined)
       return eraseAction<StateObject, Id, never>({
         ...this.#listInstances(name),

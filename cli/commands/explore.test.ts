@@ -140,6 +140,8 @@ describe('counterpoint explore', () => {
     writeFileSync(join(folder, 'trace.json'), text)
     const shown = await runCli(['show', 'trace.json'], { cwd: folder })
     expect(shown.stdout).toMatch(/^raft · valid path · 2 steps by hand\n/)
+    await runCli(['show', 'trace.json', '--html', 'trace.html'], { cwd: folder })
+    expect(readFileSync(join(folder, 'trace.html'), 'utf8')).toMatch(/allows these steps; this path \W?was chosen step by step/)
     const replayed = await runCli(['replay', 'trace.json'], { cwd: folder })
     expect(replayed).toMatchObject({ status: 0, stderr: '' })
     expect(replayed.stdout).toContain('the model allows this trace; it was chosen step by step in the explorer')

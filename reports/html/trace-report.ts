@@ -77,7 +77,7 @@ function headerOf({ trace, sentence, finding, refused, outdated }: Drawable): Re
   const forEver = loop === undefined ? '' : loop === steps.length ? ', then stuttering forever' : `, repeating forever after step ${loop}`
   const subject =
     failedStep === undefined
-      ? `${isolateDirection(titleOf(trace))} allows these steps; ${trace.endsInError ? 'they ' : ''}`
+      ? `${isolateDirection(titleOf(trace))} allows these steps; ${trace.endsInError ? 'they' : 'this path'} `
       : `step ${length} `
   const source = outdated === undefined ? [] : [{ name: 'drawn from the saved trace', value: outdated }]
   return {
