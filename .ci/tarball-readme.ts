@@ -1,7 +1,7 @@
 /** Runs the examples of the installed README and compares their output with its excerpts. Its tests run in each runner that it names. */
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { readCodeBlocks, replaceInFile } from '../docs/testing/code-blocks.ts'
+import { basename, join } from 'node:path'
+import { readCodeBlocks } from '../docs/testing/code-blocks.ts'
 import { counterpoint, installed, prependToPath, project, root, run, runShell } from './tarball-projects.ts'
 import { expectEqual, expectText } from './tarball-steps.ts'
 
@@ -59,15 +59,14 @@ function expectExcerpt(printed: string, excerpt: string): void {
   for (const part of excerpt.split('…\n')) expectText(trimLines(printed), trimLines(part))
 }
 
-/** Runs the README's transcripts, each of which reports a violation, on a Raft library that forgets its vote. */
+/** Runs the README's transcripts as they are printed. Each ends with a command that reports a violation. */
 export function runReadmeTranscripts(): void {
-  cpSync(join(root, 'traces/steering/testing/raft-node.mjs'), join(project, 'raft.mjs'))
-  replaceInFile(join(project, 'raft.mjs'), 'switches })', "switches = ['vote-not-persisted'] })")
   writeFileSync(join(project, 'nodes.mjs'), readReadmeExample('nodes'))
   const transcripts = readBlocks(/^console$/)
   expectEqual('transcripts', transcripts.length, 2)
   for (const transcript of transcripts) {
-    const [, command = '', excerpt = ''] = /^\$ npx counterpoint (.*?)\n(.*)/s.exec(transcript) ?? []
+    const [, source, command = '', excerpt = ''] = /^(?:\$ cp (\S+) \.\n)?\$ npx counterpoint (.*?)\n(.*)/s.exec(transcript) ?? []
+    if (source !== undefined) cpSync(join(project, source), join(project, basename(source)))
     expectExcerpt(counterpoint(command.split(' '), 1), excerpt)
   }
 }
