@@ -23,6 +23,8 @@ export interface Io {
   onInterrupt(listener: () => void): () => void
   /** Sets V8's flags for a long computation. Call it late, because threads and built-in modules then load more slowly. */
   readonly tuneCompiler?: () => void
+  /** Whether the command is the whole process, so that a child with the same arguments runs it again. */
+  readonly isProcess?: boolean
   /** A monotonic clock in milliseconds. */
   readonly now?: () => number
   /** Exits the process immediately. */
@@ -57,6 +59,7 @@ export function processIo(): Io {
     stderr: wrapStream(process.stderr),
     env: process.env,
     cwd: process.cwd(),
+    isProcess: true,
     onInterrupt: (listener) => {
       for (const signal of canThreadsListen ? terminationSignals : ['SIGINT']) process.on(signal, listener)
       return () => {

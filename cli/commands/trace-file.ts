@@ -147,6 +147,11 @@ function addNumber(file: string, number: number): string {
   return file.replace(/(\.[^./\\]*)?$/, `-${number}$1`)
 }
 
+/** Returns the model file that a trace names, or else `override`. It is empty for a trace's own bundled model. */
+export function chooseModelOfTrace(trace: TraceDocument, file: string, cwd: string, override: string | undefined): string {
+  return chooseRecordedModel(trace.file === undefined ? '' : resolveRelativeTo(file, trace.file, cwd), override, cwd)
+}
+
 /**
  * Loads the model that a trace names, or else `override`.
  * @throws UserError if it cannot be loaded, or the trace is of real nodes
@@ -162,7 +167,7 @@ export async function loadModelOfTrace(
       'bad-trace',
       `${file}: the trace was found on real nodes of ${trace.driver.name}; give the driver's command with --driver`,
     )
-  const name = chooseRecordedModel(trace.file === undefined ? '' : resolveRelativeTo(file, trace.file, cwd), override, cwd)
+  const name = chooseModelOfTrace(trace, file, cwd, override)
   if (override !== undefined) return loadModel(name, cwd)
   try {
     if (trace.file === undefined) return await loadBundledModel(trace.model)

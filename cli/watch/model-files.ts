@@ -1,4 +1,4 @@
-/** The part of `check --watch` that runs in the process of each check, and tells the watcher which files the model consists of. */
+/** The part of a watcher that runs in each of its processes, and tells it which files the model consists of. */
 import { existsSync, writeSync } from 'node:fs'
 import { dirname, join, resolve, sep } from 'node:path'
 import { isUserError, thrownText } from '../../core/errors.ts'
@@ -20,8 +20,11 @@ export interface ModelFiles {
 /** The file descriptor on which the watcher receives one `ModelFiles` per line, as JSON. */
 export const reportDescriptor = 3
 
-/** Reports the model's files when it has loaded or failed to load, and again on exit, since a model may also read files later. */
-export function reportModelFiles(name: string, cwd: string): void {
+/**
+ * Reports the model's files when it has loaded or failed to load, and again on exit, since a model may also read files later.
+ * @returns a function that reports them at once
+ */
+export function reportModelFiles(name: string, cwd: string): () => void {
   const specification = parseSpecificationName(name)
   const report = (error?: unknown): void => {
     const found = specification === null ? listModuleFiles(resolve(cwd, name), error) : listSpecificationFiles(specification, cwd)
@@ -29,13 +32,14 @@ export function reportModelFiles(name: string, cwd: string): void {
       // The write is synchronous, because the search may block the event loop.
       writeSync(reportDescriptor, `${JSON.stringify(found)}\n`)
     } catch {
-      // The watcher has been killed. The check can still finish.
+      // The watcher has been killed. This process can still finish.
     }
   }
   loadListeners.push(report)
   process.on('exit', () => {
     if (userFiles.length > 0) report()
   })
+  return report
 }
 
 function listModuleFiles(path: string, error: unknown): ModelFiles {

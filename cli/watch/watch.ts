@@ -1,11 +1,12 @@
 /**
- * `check --watch`. Each check runs in a new process, because Node cannot unload modules, and a model that never returns can only be killed.
+ * The watcher of `check --watch` and `explore`. Each version of the model runs in a new process, because Node cannot unload modules, and
+ * a model that never returns can only be killed.
  *
  * Files are polled by path. Unlike file system events, this also works if an editor replaces a file, if a directory is recreated, and on
  * network and container mounts.
  */
 
-import { spawn } from 'node:child_process'
+import { type ChildProcess, type IOType, spawn } from 'node:child_process'
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { relative, resolve } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -21,15 +22,30 @@ import { isStdout } from '../output/files.ts'
 import { type ModelFiles, reportDescriptor, reportModelFiles } from './model-files.ts'
 
 const pollIntervalMs = 150
-/** Set in the process of a check, which receives the watcher's own arguments. */
+/** Set in each process that the watcher starts, which receives the watcher's own arguments. */
 const childVariable = 'COUNTERPOINT_WATCH_CHILD'
+
+/** The part of a watcher that depends on its command. */
+export interface WatchHooks {
+  /** The file descriptors of each process. `reportDescriptor` must be a pipe. */
+  readonly stdio: readonly (IOType | 'ipc')[]
+  readonly onStart?: (child: ChildProcess) => void
+  /** Called between two processes. `file` is relative to the working directory. */
+  readonly onChange: (file: string, wasRunning: boolean) => void
+  /** Called if a process ends by itself. `hasReported` is false if it did not get as far as loading the model. */
+  readonly onExit: (status: number | null, signal: NodeJS.Signals | null, hasReported: boolean) => void
+}
+
+export function isWatchedProcess({ env }: Io): boolean {
+  return env[childVariable] !== undefined
+}
 
 /**
  * Reruns the command line whenever a file of the model changes, and returns the exit status when the user interrupts it.
  * @returns null in the process of a single check, which the caller must then run
  */
 export async function watchModel(name: string, command: Commander, io: Io): Promise<number | null> {
-  if (io.env[childVariable] !== undefined) {
+  if (isWatchedProcess(io)) {
     reportModelFiles(name, io.cwd)
     return null
   }
@@ -38,39 +54,45 @@ export async function watchModel(name: string, command: Commander, io: Io): Prom
   const file = parseSpecificationName(name)?.path ?? name
   if (!looksLikeFile(file)) throw badOption(`--watch requires a model file, but "${name}" is not a path; give one, or remove --watch`)
   if (!existsSync(resolve(io.cwd, file))) throw new UserError('bad-file', `${file}: file not found; give the path of a model file`)
-  return rerunOnChange(resolve(io.cwd, file), io)
+  const end = new AbortController()
+  const hooks: WatchHooks = {
+    stdio: ['ignore', 'inherit', 'inherit', 'pipe'],
+    onChange: (changed, wasRunning) =>
+      io.stderr.write(`\n${visible(changed)} changed; ${wasRunning ? 'restarting the check' : 'checking again'}\n\n`),
+    onExit: (status, signal, hasReported) => {
+      // No edit can correct options that the check rejects before it loads the model.
+      if (status === exitStatus.badInput && !hasReported) return end.abort(status)
+      if (status === exitStatus.interrupted || signal === 'SIGINT') return
+      if (signal !== null) io.stderr.write(`error: the check was ended by ${signal}\n`)
+      io.stderr.write('\nwatching for changes (press Ctrl-C to quit)\n')
+    },
+  }
+  const removeListener = io.onInterrupt(() => end.abort(exitStatus.interrupted))
+  await rerunOnChange(resolve(io.cwd, file), hooks, io, end.signal).finally(removeListener)
+  return end.signal.reason as number
 }
 
-async function rerunOnChange(path: string, io: Io): Promise<number> {
-  let isInterrupted = false
-  const removeListener = io.onInterrupt(() => {
-    isInterrupted = true
-  })
-  let check = new WatchedCheck([path], io)
+/** Runs this process's command line in a child, and again whenever a file of the model at `path` changes, until `signal` aborts. */
+export async function rerunOnChange(path: string, hooks: WatchHooks, io: Io, signal: AbortSignal): Promise<void> {
+  let run = new WatchedRun([path], hooks, io)
   try {
-    while (!isInterrupted) {
-      if (check.hasUsageError) return exitStatus.badInput
-      const changed = check.findChange()
+    while (!signal.aborted) {
+      const changed = run.findChange()
       if (changed !== undefined) {
-        const next = (await check.stop()) ? 'restarting the check' : 'checking again'
-        io.stderr.write(`\n${visible(relative(io.cwd, changed) || '.')} changed; ${next}\n\n`)
+        hooks.onChange(relative(io.cwd, changed) || '.', await run.stop())
         // An editor may save in several steps, and a formatter may then save again.
         await sleep(pollIntervalMs)
-        check = new WatchedCheck(check.listFiles(), io)
+        run = new WatchedRun(run.listFiles(), hooks, io)
       }
       await sleep(pollIntervalMs)
     }
-    return exitStatus.interrupted
   } finally {
-    await check.stop()
-    removeListener()
+    await run.stop()
   }
 }
 
-/** One run of the check, with the versions of the files that it saw. */
-class WatchedCheck {
-  /** Whether the check rejected its options before it loaded the model. No edit can correct that. */
-  hasUsageError = false
+/** One process, with the versions of the files that it saw. */
+class WatchedRun {
   readonly #startedAt = Date.now()
   readonly #fileVersions: Map<string, string>
   readonly #directoryVersions = new Map<string, string>()
@@ -79,16 +101,16 @@ class WatchedCheck {
   readonly #closed: Promise<void>
   #state: 'running' | 'cancelled' | 'finished' | 'failed' = 'running'
 
-  /** @param files those of the previous check. They stay watched until this one has a verdict, since it may fail to find them all. */
-  constructor(files: readonly string[], io: Io) {
+  /** @param files those of the previous run. They stay watched until this one has a verdict, since it may fail to find them all. */
+  constructor(files: readonly string[], hooks: WatchHooks, io: Io) {
     this.#fileVersions = new Map(files.map((file) => [file, readFileVersion(file)]))
     const child = spawn(process.execPath, [...process.execArgv, ...process.argv.slice(1)], {
       cwd: io.cwd,
       env: { ...io.env, [childVariable]: '1' },
-      stdio: ['ignore', 'inherit', 'inherit', 'pipe'],
+      stdio: [...hooks.stdio],
     })
     this.#kill = () => void child.kill('SIGKILL')
-    child.on('error', ({ message }) => io.stderr.write(`error: cannot start the check: ${message}\n`))
+    child.on('error', ({ message }) => io.stderr.write(`error: cannot start a process for the model: ${message}\n`))
     createInterface({ input: child.stdio[reportDescriptor] as Readable }).on('line', (line) => {
       // Killing the process can truncate its last line.
       if (this.#state === 'running' && line.endsWith(']}')) this.#addFiles(JSON.parse(line) as ModelFiles)
@@ -99,19 +121,17 @@ class WatchedCheck {
         if (this.#state === 'cancelled') return
         const hasVerdict = status === exitStatus.holds || status === exitStatus.violated || status === exitStatus.inconclusive
         this.#state = hasVerdict ? 'finished' : 'failed'
-        this.hasUsageError = status === exitStatus.badInput && this.#reported.size === 0
-        if (this.hasUsageError || status === exitStatus.interrupted || signal === 'SIGINT') return
-        if (signal !== null) io.stderr.write(`error: the check was ended by ${signal}\n`)
-        io.stderr.write('\nwatching for changes (press Ctrl-C to quit)\n')
+        hooks.onExit(status, signal, this.#reported.size > 0)
       })
     })
+    hooks.onStart?.(child)
   }
 
   listFiles(): readonly string[] {
     return [...(this.#state === 'finished' ? this.#reported : this.#fileVersions.keys())]
   }
 
-  /** Returns a file that has changed since the check started or, if the check failed, a directory that has gained or lost a source file. */
+  /** Returns a file that has changed since the run started or, if the run failed, a directory that has gained or lost a source file. */
   findChange(): string | undefined {
     const file = this.listFiles().find((one) => readFileVersion(one) !== this.#fileVersions.get(one))
     if (file !== undefined || this.#state !== 'failed') return file
@@ -139,7 +159,7 @@ class WatchedCheck {
   }
 }
 
-/** @param since if the file changed after this time, the check may have read older content, and the result equals no real version */
+/** @param since if the file changed after this time, the run may have read older content, and the result equals no real version */
 function readFileVersion(file: string, since: number = Number.POSITIVE_INFINITY): string {
   try {
     const { ino, size, mtimeMs, ctimeMs } = statSync(file)

@@ -2,6 +2,7 @@
  * The JSON protocol between the explorer's page and its server: `POST /api/<route>`. It is stateless: every request identifies a state by
  * the full path to it.
  */
+import type { Json } from '../../core/json.ts'
 import type { DrawnStep, Fact, TraceView } from '../html/document.ts'
 
 /**
@@ -9,6 +10,19 @@ import type { DrawnStep, Fact, TraceView } from '../html/document.ts'
  * follow the model's order. Never empty.
  */
 export type Path = readonly number[]
+
+/** A path by its values and actions, which keep their meaning when the model changes. */
+export interface NamedPath {
+  /** The initial state, by slot name. */
+  readonly initial: Readonly<Record<string, Json>>
+  readonly steps: readonly { readonly action: string; readonly args: readonly Json[] }[]
+}
+
+/** A version of a model whose files are watched. */
+export type Revision = {
+  /** Increases whenever `state` changes. The server refuses a request that has another number in its query. */
+  readonly number: number
+} & ({ readonly state: 'loading' | 'ready' } | { readonly state: 'failed'; readonly error: string })
 
 /** The data embedded in the explorer's page. */
 export interface ExplorerDocument {
@@ -24,10 +38,16 @@ export interface ExplorerDocument {
   /** The initial states, each described by the slots in which they differ. May be truncated; see `initialTotal`. */
   readonly initial: readonly string[]
   readonly initialTotal: number
+  /** Absent if the model cannot change. Unless it is ready, the other fields describe the last version that was. */
+  readonly revision?: Revision
 }
 
 /** The request and response type of each route. Any route may respond with an `ExplorerErrorResponse` instead. */
 export interface ExplorerRoutes {
+  /** Returns the document, or an empty object if its revision is still that of the request. */
+  readonly update: { readonly question: object; readonly answer: { readonly document?: ExplorerDocument } }
+  /** Follows a path of another version of the model as far as possible. */
+  readonly locate: { readonly question: NamedPath; readonly answer: LocatedPath }
   /** Returns the states along a path. */
   readonly path: { readonly question: { readonly path: Path }; readonly answer: PathResponse }
   /** Returns the enabled and disabled actions at the end of a path. */
@@ -50,6 +70,14 @@ export interface ExplorerErrorResponse {
   readonly error: string
 }
 
+export interface LocatedPath {
+  readonly path: Path
+  /** The reason why the next step cannot be taken, or null if the path is complete. */
+  readonly obstacle: Obstacle | null
+}
+
+export type Obstacle = 'disabled' | 'outside' | 'unknown' | 'error' | 'too long'
+
 /** A path to draw. */
 export type PathView = Omit<TraceView, 'exports'>
 
@@ -59,6 +87,7 @@ export interface PathResponse {
   /** The reason the path was truncated, or null if it was not. */
   readonly cut: string | null
   readonly view: PathView
+  readonly named: NamedPath
   /** A hash of each state along the path. */
   readonly digests: readonly string[]
   /** The hashes that links contain. They omit internal state, such as the IDs of real nodes' states, which differ between sessions. */
@@ -118,7 +147,7 @@ export interface DisabledAction {
   readonly by: 'when' | 'over' | 'then'
   /** The source text of the function that `by` names, or null if the model did not define it. */
   readonly source: string | null
-  /** Describes a further condition that the network adds. Empty if there is none. */
+  /** Describes a further condition that a slot, such as a network, adds. Empty if there is none. */
   readonly also: string
   /** Why a generated guard is false, if its model can say. It replaces `source` and `slots`. */
   readonly reason?: string

@@ -19,6 +19,7 @@ import {
   type ExplorerFixture,
   type ExploringOptions,
   stepButton,
+  typeInto,
   waitForStatus,
   waitForStep,
   withExplorerPage,
@@ -154,10 +155,10 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
       async ({ page }) => {
         const field = page.getByRole('textbox', { name: /nearest state/ })
         const find = page.getByRole('button', { name: 'find', exact: true })
-        await field.fill('s.server[')
+        await typeInto(field, 's.server[')
         await find.click()
         await waitForStatus(page, /^✗ the predicate s\.server\[: syntax error/)
-        await field.fill("s.server.filter(({ role }) => role.is === 'leader').length === 2")
+        await typeInto(field, "s.server.filter(({ role }) => role.is === 'leader').length === 2")
         await find.click()
         await waitForStatus(page, /^7 steps from your previous state; searched \d+ states$/)
         await waitForStep(page, 7, 7)
@@ -180,7 +181,7 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
 
   it('cancels a search when stop is clicked', async () => {
     await exploring(raft, async ({ page }) => {
-      await page.getByRole('textbox', { name: /nearest state/ }).fill('false')
+      await typeInto(page.getByRole('textbox', { name: /nearest state/ }), 'false')
       await page.getByRole('button', { name: 'find', exact: true }).click()
       await page.getByRole('button', { name: 'stop', exact: true }).click()
       await waitForStatus(page, /stopped/)
@@ -230,7 +231,9 @@ describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === 
       await page.locator('.choice').first().click()
       await waitForStep(page, 1, 1)
       await page.locator('.choices summary').click()
-      await page.getByRole('combobox').selectOption('1')
+      await page.getByRole('combobox').click()
+      await page.keyboard.press('ArrowDown')
+      await page.keyboard.press('Enter')
       await waitForStep(page, 0, 0)
       expect(new URL(page.url()).hash).toMatch(/^#path=1&branches=0:0\.\d/)
       const elsewhere = page.getByRole('list', { name: 'from other initial states', exact: true })

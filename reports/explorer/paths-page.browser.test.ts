@@ -13,7 +13,7 @@ import { byProcess } from '../html/page/explorer/groups.ts'
 import { accessibilityViolations, browserProgram, browserRemedy, startBrowser } from '../html/testing/browser.ts'
 import type { ChoicesResponse, WalkResponse } from './api.ts'
 import { ExplorerSession } from './session.ts'
-import { stepButton, waitForStatus, waitForStep, withExplorerPage } from './testing/page-driver.ts'
+import { stepButton, typeInto, waitForStatus, waitForStep, withExplorerPage } from './testing/page-driver.ts'
 
 /** The steps of a lasso that loops from step 4: both processes raise their flags, and one backs off forever. */
 const politeness = check(peterson, { bugs: ['after-you'], properties: ['process0GetsIn'] }).violations.flatMap(({ trace }) =>
@@ -41,7 +41,7 @@ describe.skipIf(browserProgram === null)(`paths in the explorer${browserProgram 
     const enabled = byProcess(possible).flatMap(({ members }) => members.filter(({ isOutside }) => !isOutside))
     const other = enabled.findIndex((one) => one.choice !== path[3] && !one.isIdle)
     await withExplorerPage(browser, raft, async ({ page }) => {
-      await page.getByRole('spinbutton', { name: 'seed' }).fill('1')
+      await typeInto(page.getByRole('spinbutton', { name: 'seed' }), '1')
       await page.getByRole('button', { name: 'random walk' }).click()
       await waitForStep(page, 10, 10)
       await page.locator('.row').nth(2).click()

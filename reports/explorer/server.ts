@@ -11,9 +11,10 @@ import { createRedactingReplacer } from '../../core/redact.ts'
 import { visible } from '../../core/text/text.ts'
 import { pageHtml } from '../html/report.ts'
 import { type Admission, rejectionReason } from './admission.ts'
-import type { ExplorerErrorResponse, ExplorerRoutes } from './api.ts'
+import type { ExplorerDocument, ExplorerErrorResponse } from './api.ts'
 import { maxBodyBytes, readBody } from './body.ts'
-import { type ExplorerRouteName, ExplorerSession, type SessionOptions } from './session.ts'
+import type { OpenedPath } from './locate-trace.ts'
+import { type ExplorerRouteName, ExplorerSession, isSessionRoute, type SessionOptions } from './session.ts'
 
 /** The options of `startExplorer`. */
 export interface ExplorerOptions extends SessionOptions {
@@ -50,13 +51,36 @@ export async function startExplorer(program: Program, options: ExplorerOptions =
   return serveSession(new ExplorerSession(program, options), options.port)
 }
 
+/** Serves a session in this process. */
+export function serveSession(session: ExplorerSession, port?: number): Promise<RunningExplorer> {
+  const answer: ExplorerBackend['answer'] = (question, signal) => answerQuestion(session, question, signal)
+  return serveBackend({ document: session.document, answer }, session.openTrace(), port)
+}
+
+/** An API request whose body has not been parsed. */
+export interface Question {
+  readonly route: ExplorerRouteName
+  readonly body: string
+}
+
+/** The model behind a server. It may run in another process, and may change. */
+export interface ExplorerBackend {
+  readonly document: ExplorerDocument
+  /** Resolves to the JSON text of the response. */
+  answer(question: Question, signal: AbortSignal): Promise<string>
+}
+
+/** The response to a request for a version of the model that is gone. */
+export const outdatedAnswer: string = JSON.stringify({ error: 'the model has changed' } satisfies ExplorerErrorResponse)
+
 /**
- * Starts the HTTP server for an explorer session.
+ * Starts the HTTP server.
+ * @param opened the path at which the URL starts
  * @param requestedPort 0 selects a free port
  */
-export async function serveSession(session: ExplorerSession, requestedPort = 0): Promise<RunningExplorer> {
-  const { document, opened } = session
-  const page = pageHtml(`Explore ${document.model} · Counterpoint`, 'explorer', document, "'self'")
+export async function serveBackend(backend: ExplorerBackend, opened: OpenedPath | null, requestedPort = 0): Promise<RunningExplorer> {
+  // Fail now if the page is not built.
+  renderPage(backend.document)
   const token = randomBytes(24).toString('base64url')
   const server = createServer({ requestTimeout: 30_000, headersTimeout: 10_000 })
   const port = await listen(server, requestedPort)
@@ -65,7 +89,7 @@ export async function serveSession(session: ExplorerSession, requestedPort = 0):
     const controller = new AbortController()
     // Abort the work if the client disconnects or cancels the request.
     response.once('close', () => controller.abort())
-    const served = { session, page, admission, signal: controller.signal }
+    const served = { backend, admission, signal: controller.signal }
     respond(request, served).then(
       (reply) => send(response, reply),
       // The connection failed while the body was being read.
@@ -83,49 +107,50 @@ interface Reply {
 }
 
 interface RequestContext {
-  readonly session: ExplorerSession
-  readonly page: string
+  readonly backend: ExplorerBackend
   readonly admission: Admission
   readonly signal: AbortSignal
 }
 
-async function respond(request: IncomingMessage, { session, page, admission, signal }: RequestContext): Promise<Reply> {
+function renderPage(document: ExplorerDocument): string {
+  return pageHtml(`Explore ${document.model} · Counterpoint`, 'explorer', document, "'self'")
+}
+
+async function respond(request: IncomingMessage, { backend, admission, signal }: RequestContext): Promise<Reply> {
   const [path = '', query = ''] = (request.url ?? '').split('?', 2)
   const [, bearer = null] = /^Bearer (\S+)$/.exec(request.headers.authorization ?? '') ?? []
   const isPage = request.method === 'GET' && path === '/'
   const refused = rejectionReason(request, isPage ? new URLSearchParams(query).get('token') : bearer, admission)
   if (refused !== null) return textReply(403, refused)
-  if (isPage) return { status: 200, type: 'text/html', text: page }
-  const [, question = ''] = /^\/api\/(\w+)$/.exec(path) ?? []
-  if (request.method !== 'POST' || !session.hasRoute(question)) return textReply(404, 'not found')
+  if (isPage) return { status: 200, type: 'text/html', text: renderPage(backend.document) }
+  const [, route = ''] = /^\/api\/(\w+)$/.exec(path) ?? []
+  if (request.method !== 'POST' || (route !== 'update' && !isSessionRoute(route))) return textReply(404, 'not found')
   if (request.headers['content-type'] !== 'application/json') return textReply(415, 'the content type must be application/json')
   const body = await readBody(request)
   if (body === null) return textReply(413, `the request is larger than ${maxBodyBytes} bytes`)
-  const answer = await handleApiRequest(session, question, { body, signal })
-  // The text of a trace is saved for replay.
-  const replacer = createRedactingReplacer(question === 'trace' ? ['text'] : [])
-  return { status: 200, type: 'application/json', text: JSON.stringify(answer, replacer) }
+  const { document } = backend
+  const revision = new URLSearchParams(query).get('revision')
+  const isCurrent = revision === null || Number(revision) === document.revision?.number
+  const reply = (text: string): Reply => ({ status: 200, type: 'application/json', text })
+  if (route === 'update') return reply(JSON.stringify(isCurrent ? {} : { document }, createRedactingReplacer()))
+  // The numbers of a path mean other steps in another version of the model.
+  return reply(isCurrent ? await backend.answer({ route, body }, signal) : outdatedAnswer)
 }
 
-interface ApiRequest {
-  readonly body: string
-  readonly signal: AbortSignal
-}
-
-async function handleApiRequest(
-  session: ExplorerSession,
-  name: ExplorerRouteName,
-  { body, signal }: ApiRequest,
-): Promise<ExplorerRoutes[ExplorerRouteName]['answer'] | ExplorerErrorResponse> {
+/** Returns the JSON text of a session's response. Errors are responses too, which the page displays. */
+export async function answerQuestion(session: ExplorerSession, { route, body }: Question, signal: AbortSignal): Promise<string> {
   try {
-    return await session.handle(name, parseBody(body), signal)
+    // The text of a trace is saved for replay, and a named path is sent back. The page displays neither.
+    const dataFields = route === 'trace' ? ['text'] : route === 'path' ? ['named'] : []
+    return JSON.stringify(await session.handle(route, parseBody(body), signal), createRedactingReplacer(dataFields))
   } catch (error) {
-    // Errors are sent with status 200, and the page displays them.
-    if (isUserError(error) && error.code === 'bad-driver') return { error: error.message.split('\n').map(visible).join('\n') }
-    if (isUserError(error)) return { error: visible(error.message.replace(/\s*\n\s*/g, ' ')) }
-    const message = thrownText(error)
-    return { error: visible(`internal error in Counterpoint; please report it: ${message}`) }
+    return JSON.stringify({ error: describeError(error) } satisfies ExplorerErrorResponse, createRedactingReplacer())
   }
+}
+
+function describeError(error: unknown): string {
+  if (!isUserError(error)) return visible(`internal error in Counterpoint; please report it: ${thrownText(error)}`)
+  return error.code === 'bad-driver' ? error.message.split('\n').map(visible).join('\n') : visible(error.message.replace(/\s*\n\s*/g, ' '))
 }
 
 function parseBody(text: string): unknown {

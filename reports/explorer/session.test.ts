@@ -23,7 +23,7 @@ import { replay } from '../../traces/document/replay.ts'
 import { election } from '../../traces/testing/models.ts'
 import { randomActions, randomModel } from '../../traces/testing/random-model.ts'
 import type { ChoicesResponse, ExplorerRoutes, Path, PathResponse, SearchResponse, TraceResponse, WalkResponse } from './api.ts'
-import { ExplorerSession } from './session.ts'
+import { type ExplorerRouteName, ExplorerSession } from './session.ts'
 
 const never = new AbortController().signal
 
@@ -42,7 +42,7 @@ const counter: Model = defineModel({
   boundary: (s) => s.x < 4,
 })
 
-async function request<N extends keyof ExplorerRoutes>(
+async function request<N extends ExplorerRouteName>(
   session: ExplorerSession,
   name: N,
   question: ExplorerRoutes[N]['question'],

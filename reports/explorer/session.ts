@@ -12,7 +12,7 @@ import { type TraceDocument, writeTrace } from '../../traces/document/format.ts'
 import { describeFinding, replay } from '../../traces/document/replay.ts'
 import { selfContained } from '../../traces/drawing/drawable.ts'
 import { executionOf } from '../../traces/drawing/execution.ts'
-import { listVisibleSlots } from '../../traces/drawing/internal-state.ts'
+import { listVisibleSlots, withoutInternalArguments } from '../../traces/drawing/internal-state.ts'
 import { literal } from '../../traces/drawing/literal.ts'
 import { modelFacts } from '../html/trace-report.ts'
 import { pathView, stripOf } from '../html/trace-view.ts'
@@ -30,7 +30,7 @@ import type {
 import { listEnabledSteps } from './choices.ts'
 import { disabledActionsAt } from './disabled-actions.ts'
 import { earlierVisits, findLoop } from './lasso.ts'
-import { locateTrace, type OpenedPath } from './locate-trace.ts'
+import { locatePath, locateTrace, type OpenedPath } from './locate-trace.ts'
 import { findNearest } from './nearest.ts'
 import { lassoTrace, pathTrace } from './path-trace.ts'
 import { compilePredicate, examplePredicate, type Predicate } from './predicate.ts'
@@ -62,7 +62,8 @@ export interface RealNodeHooks {
   readonly onError: (error: unknown) => void
 }
 
-export type ExplorerRouteName = keyof ExplorerRoutes
+/** The routes that need the model. */
+export type ExplorerRouteName = Exclude<keyof ExplorerRoutes, 'update'>
 type Handlers = {
   readonly [N in ExplorerRouteName]: (
     question: ExplorerRoutes[N]['question'],
@@ -78,11 +79,10 @@ const refusedMax = 500
 
 export class ExplorerSession {
   readonly walker: Walker
-  /** The path of the trace in the options, if there is one. */
-  readonly opened: OpenedPath | null
   readonly #options: SessionOptions
   readonly #nodes: RealNodeHooks | undefined
   readonly #handlers: Handlers = {
+    locate: (named) => locatePath(this.walker, named, pathMax),
     path: ({ path }) => this.#path(path),
     choices: ({ path }) => this.#choices(path),
     walk: ({ path, steps, seed }, signal) => this.#walk(path, { steps, seed }, signal),
@@ -95,7 +95,11 @@ export class ExplorerSession {
     this.walker = new Walker(program)
     this.#options = options
     this.#nodes = nodes
-    this.opened = options.trace === undefined ? null : locateTrace(this.walker, options.trace, pathMax)
+  }
+
+  /** Returns the path of the trace in the options, or null if there is none. */
+  openTrace(): OpenedPath | null {
+    return this.#options.trace === undefined ? null : locateTrace(this.walker, this.#options.trace, pathMax)
   }
 
   get document(): ExplorerDocument {
@@ -111,10 +115,6 @@ export class ExplorerSession {
       initial: this.#initialTexts(),
       initialTotal: initial.length,
     }
-  }
-
-  hasRoute(name: string): name is ExplorerRouteName {
-    return Object.hasOwn(schemas, name)
   }
 
   /**
@@ -148,6 +148,10 @@ export class ExplorerSession {
       path: cut === null ? path : [this.walker.initial[path[0] ?? 0] === undefined ? 0 : (path[0] ?? 0), ...path.slice(1, stops.length)],
       cut,
       view: { ...pathView(executionOf({ program, states, transitions })), properties, loop: earlierVisits(stops)[0] ?? null },
+      named: {
+        initial: Object.fromEntries(listVisibleSlots(program, stops[0].state).map(({ name, value }) => [name, value])),
+        steps: transitions.map(({ action, args }) => withoutInternalArguments({ action, args }, program.model.spec.internal)),
+      },
       digests: stops.map(({ digest }) => digest),
       linkDigests: stops.map(({ digest, state }) =>
         program.model.spec.internal === undefined ? digest : digestOf(listVisibleSlots(program, state).map(({ value }) => value)),
@@ -167,7 +171,9 @@ export class ExplorerSession {
     const findings = this.walker
       .violations(stops)
       .map((finding) => ({ property: finding.property, message: visible(describeFinding(finding)) }))
-    const looping = findLoop(this.walker, stops, sameJson(path, this.opened?.path ?? null) ? this.#options.trace?.loop : undefined)
+    const { steps, loop } = this.#options.trace ?? {}
+    const isTrace = steps?.length === stops.length - 1 && steps.every(({ action }, i) => action === stops[i + 1]?.transition?.action)
+    const looping = findLoop(this.walker, stops, isTrace ? loop : undefined)
     const lasso =
       looping === null
         ? null
@@ -244,11 +250,17 @@ export class ExplorerSession {
   }
 }
 
+export function isSessionRoute(name: string): name is ExplorerRouteName {
+  return Object.hasOwn(schemas, name)
+}
+
+const json = z.custom<Json>()
 const path = z
   .array(z.int().nonnegative())
   .min(1)
   .max(pathMax + 1)
 const schemas: { readonly [N in ExplorerRouteName]: z.ZodType<ExplorerRoutes[N]['question']> } = {
+  locate: z.object({ initial: z.record(z.string(), json), steps: z.array(z.object({ action: z.string(), args: z.array(json) })) }),
   path: z.object({ path }),
   choices: z.object({ path }),
   walk: z.object({ path, steps: z.int().min(1).max(1000), seed: z.int() }),

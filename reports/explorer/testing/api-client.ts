@@ -6,9 +6,10 @@ export async function callApi<N extends keyof ExplorerRoutes>(
   { url }: Pick<RunningExplorer, 'url'>,
   name: N,
   question: ExplorerRoutes[N]['question'],
+  revision?: number,
 ): Promise<ExplorerRoutes[N]['answer'] | ExplorerErrorResponse> {
   const { origin, searchParams } = new URL(url)
-  const response = await fetch(`${origin}/api/${name}`, {
+  const response = await fetch(`${origin}/api/${name}${revision === undefined ? '' : `?revision=${revision}`}`, {
     method: 'POST',
     headers: { authorization: `Bearer ${searchParams.get('token')}`, 'content-type': 'application/json' },
     body: JSON.stringify(question),

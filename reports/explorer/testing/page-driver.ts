@@ -14,6 +14,8 @@ export interface ExplorerFixture {
 
 export interface ExploringOptions extends ProgramOptions, Pick<ExplorerOptions, 'save'> {
   readonly hash?: string
+  /** Whether to emulate a phone, with a touch screen 360 px wide. */
+  readonly isPhone?: boolean
 }
 
 /** Starts an explorer and passes its page to `use`. Fails if the page logs an error or warning, or contacts another origin. */
@@ -21,13 +23,17 @@ export async function withExplorerPage(
   browser: Browser,
   model: Model,
   use: (opened: ExplorerFixture) => Promise<void>,
-  { hash = '', save, ...options }: ExploringOptions = {},
+  { hash = '', isPhone = false, save, ...options }: ExploringOptions = {},
 ): Promise<void> {
   const explorer = await startExplorer(program(model, options), {
     command: 'counterpoint explore it',
     ...(save !== undefined && { save }),
   })
-  const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, acceptDownloads: true })
+  const context = await browser.newContext({
+    viewport: { width: isPhone ? 360 : 1280, height: 900 },
+    hasTouch: isPhone,
+    acceptDownloads: true,
+  })
   context.setDefaultTimeout(pageTimeoutMs)
   const page = await context.newPage()
   const foreign: string[] = []
@@ -66,6 +72,13 @@ export function stepButton(page: Page, who: string, step: RegExp = /./): Locator
     .getByRole('region', { name: `by ${who}`, exact: true })
     .getByRole('button', { name: step })
     .first()
+}
+
+/** Replaces the text of a field with the mouse and the keyboard. */
+export async function typeInto(field: Locator, text: string): Promise<void> {
+  await field.click({ clickCount: 3 })
+  await field.page().keyboard.press('Backspace')
+  await field.page().keyboard.type(text)
 }
 
 export function waitForStatus(page: Page, text: RegExp): Promise<void> {

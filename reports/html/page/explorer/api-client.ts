@@ -2,15 +2,19 @@
 import { thrownText } from '../../../../core/errors.ts'
 import type { ExplorerErrorResponse, ExplorerRoutes } from '../../../explorer/api.ts'
 
-/** Sends a request to the server. Never rejects: failures, including an abort, resolve to an error response. */
+/**
+ * Sends a request to the server. Never rejects: failures, including an abort, resolve to an error response.
+ * @param revision the number of the model's version that the request refers to, if the model can change
+ */
 export async function requestApi<N extends keyof ExplorerRoutes>(
+  revision: number | undefined,
   name: N,
   question: ExplorerRoutes[N]['question'],
   signal?: AbortSignal,
 ): Promise<ExplorerRoutes[N]['answer'] | ExplorerErrorResponse> {
   const token = new URLSearchParams(location.search).get('token') ?? ''
   try {
-    const response = await fetch(`/api/${name}`, {
+    const response = await fetch(`/api/${name}${revision === undefined ? '' : `?revision=${revision}`}`, {
       method: 'POST',
       headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
       body: JSON.stringify(question),

@@ -1,26 +1,18 @@
 /** Renders the visited paths as a tree, with other branches nested where they leave the current path. */
 import type { JSX } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import type { Path, PathResponse } from '../../../explorer/api.ts'
+import type { Path } from '../../../explorer/api.ts'
 import { type Line, type PathBranch, type PathPrefix, pathOf, pathTree } from './path-tree.ts'
-import { type Route, removeBranch } from './route.ts'
-import { useStepTexts } from './use-step-texts.ts'
+import { removeBranch } from './route.ts'
+import type { ExplorerState } from './use-explorer.ts'
 
-interface Properties {
-  readonly route: Route
-  readonly drawn: PathResponse | null
-  readonly goTo: (path: Path) => void
-  readonly change: (route: Route) => void
-}
-
-export function Branches({ route, drawn, goTo, change }: Properties): JSX.Element | null {
+export function Branches({ explored: { route, known, goTo, change } }: { readonly explored: ExplorerState }): JSX.Element | null {
   const { path, elsewhere } = useMemo(() => pathTree(route), [route])
-  const textOf = useStepTexts(drawn, route)
   if (route.branches.length === 0) return null
   const nameOf = (place: PathPrefix): string => {
     const number = pathOf(place).at(-1) ?? 0
     if (place.length === 1) return elsewhere.length === 0 ? 'the initial state' : `initial state ${number}`
-    return `step ${place.length - 1}: ${clipName(textOf(place) ?? `choice ${number}`)}`
+    return `step ${place.length - 1}: ${clipName(known.get(place.along)?.texts[place.length - 2] ?? `choice ${number}`)}`
   }
   const shown = { nameOf, goTo, forget: (branch: Path) => change(removeBranch(route, branch)) }
   return (
@@ -84,16 +76,18 @@ function PlaceItem({ line: { place, isHere, end, ways }, isPresent, ...shown }: 
   const name = shown.nameOf(place)
   return (
     <li>
-      <Dot isPresent={isPresent} />
-      <button type="button" class="place" onClick={() => shown.goTo(pathOf(place))} {...(isHere && { 'aria-current': 'step' })}>
-        <bdi>{name}</bdi>
-      </button>
-      {isHere && <span class="faint"> you are here</span>}
-      {end !== null && (
-        <button type="button" class="pin" aria-label={`remove the branch that ends with ${name}`} onClick={() => shown.forget(end)}>
-          ✕
+      <div class="entry">
+        <Dot isPresent={isPresent} />
+        <button type="button" class="place" onClick={() => shown.goTo(pathOf(place))} {...(isHere && { 'aria-current': 'step' })}>
+          <bdi>{name}</bdi>
         </button>
-      )}
+        {isHere && <span class="faint"> you are here</span>}
+        {end !== null && (
+          <button type="button" class="pin" aria-label={`remove the branch that ends with ${name}`} onClick={() => shown.forget(end)}>
+            ✕
+          </button>
+        )}
+      </div>
       {ways.length > 0 && (
         <BranchList ways={ways} label={place.length === 1 ? 'from the initial state' : `after step ${place.length - 1}`} {...shown} />
       )}
@@ -117,7 +111,7 @@ function Run({
         {isOpen && (
           <ul>
             {places.map((place) => (
-              <li key={place.length}>
+              <li key={place.length} class="entry">
                 <Dot isPresent={isPresent} />
                 <button type="button" class="place" onClick={() => shown.goTo(pathOf(place))}>
                   <bdi>{shown.nameOf(place)}</bdi>

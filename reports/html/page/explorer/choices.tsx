@@ -74,7 +74,7 @@ function Choice({ one: { choice, who, step, messages, isOutside, isIdle }, numbe
       <button type="button" class="choice" title={step.text} disabled={isOutside} onClick={() => onChoose(choice)}>
         <bdi>{textWithoutActor(step.words, who)}</bdi> {number !== null && <kbd>key {number}</kbd>}
       </button>{' '}
-      <span class="faint">{remarks.join(', ')}</span>
+      <span class="faint remarks">{remarks.join(', ')}</span>
       {!step.isNarrated && (
         <ul class="effects">
           {step.brief.map((change, i) => (
@@ -122,7 +122,7 @@ function Guard({ group: { action, by, source, also, instances } }: { readonly gr
       )}
       {also !== '' && (
         <p class="faint">
-          The network {source === null ? 'requires' : 'also requires'} {also}.
+          It {source === null ? 'requires' : 'also requires'} <bdi>{also}</bdi>.
         </p>
       )}
       {source === null && also === '' && by !== 'then' && instances[0]?.reason === undefined && (

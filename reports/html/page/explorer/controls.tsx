@@ -1,7 +1,6 @@
 /** Controls for moving along the path and choosing an initial state. */
 import type { JSX } from 'preact'
-import { useKeys } from '../use-keys.ts'
-import { stepButtons, stepKeys, WalkButtons } from '../walk-buttons.tsx'
+import { stepButtons, WalkButtons } from '../walk-buttons.tsx'
 import type { ExplorerState } from './use-explorer.ts'
 
 interface Properties {
@@ -14,7 +13,6 @@ export function Controls({ explored: { route, moveTo, goTo }, initial, initialTo
   const { at, path } = route
   const last = path.length - 1
   const walk = { at, last, goTo: moveTo }
-  useKeys(stepKeys(walk))
   return (
     <div class="controls">
       <WalkButtons {...stepButtons} {...walk} />

@@ -1,7 +1,7 @@
 /** The explorer's page: the path on the left, the next steps in the middle and the state on the right. */
 
 import type { JSX } from 'preact'
-import { useMemo } from 'preact/hooks'
+import { useMemo, useRef } from 'preact/hooks'
 import { quoteForWindows, shellQuote } from '../../../../core/text/shell-quote.ts'
 import type { ChoicesResponse, ExplorerDocument, LassoPath, PathResponse } from '../../../explorer/api.ts'
 import type { ReportHeader, ReportSummary } from '../../document.ts'
@@ -12,34 +12,45 @@ import { toDiagramData } from '../trace/scale.ts'
 import { StateCard } from '../trace/state-card.tsx'
 import { statesOf } from '../trace/states.ts'
 import { Strips } from '../trace/strips.tsx'
-import { useKeys } from '../use-keys.ts'
+import { stepKeys } from '../walk-buttons.tsx'
 import { Branches } from './branches.tsx'
 import { Choices, shortcutSteps } from './choices.tsx'
 import { Controls } from './controls.tsx'
 import { describeLoop } from './loop-text.ts'
 import { writeRoute } from './route.ts'
-import { Tools } from './tools.tsx'
+import { Tools, useTools } from './tools.tsx'
+import { useDocument } from './use-document.ts'
 import { useExplorer } from './use-explorer.ts'
 import { useLasting } from './use-lasting.ts'
+import { useTypeAhead } from './use-type-ahead.ts'
 
-export function Explorer({ document }: { readonly document: ExplorerDocument }): JSX.Element {
-  const { model, about, facts, command, initial, initialTotal, example } = document
-  const explored = useExplorer()
-  const { route, choices, drawn, notice, goTo, change } = explored
+export function Explorer({ document: embedded }: { readonly document: ExplorerDocument }): JSX.Element {
+  const { document, error } = useDocument(embedded)
+  const { model, about, facts, command, initial, initialTotal, example, revision } = document
+  const explored = useExplorer(revision)
+  const { route, choices, isStale, isCurrent, drawn, goTo, moveTo } = explored
+  const tools = useTools(model, explored)
+  const walkForm = useRef<HTMLFormElement>(null)
   const quote = document.isWindows ? quoteForWindows : shellQuote
   const next = [{ what: 'Return to this state', command: `${command} --at ${quote(writeRoute(route).slice(1))}` }]
-  const here = route.path.slice(0, route.at + 1)
   // Until the server responds, the steps and verdict belong to the previous state.
-  const isStale = choices !== null && choices.from.join('.') !== here.join('.')
-  const { tone, ...answer } = verdictOf(useLasting(isStale) ? null : (choices?.answer ?? null))
+  const verdict = verdictOf(useLasting(isStale) ? null : (choices?.answer ?? null))
+  const { tone, ...answer } = isCurrent ? verdict : reloadVerdicts[revision?.state === 'failed' ? 'failed' : 'loading']
   const opening: ReportSummary = { what: `explorer: ${about}`, bugs: [], ...answer, about: [], step: 0, next }
   const header: ReportHeader = { title: model, tone, sentence: answer.headline, facts, command: null, opening }
+  const notice = error || (revision?.state === 'failed' ? revision.error : isCurrent ? explored.notice : '')
   const choose = (choice: number | undefined): void => {
     if (choices !== null && choice !== undefined) goTo([...choices.from, choice])
   }
-  const lasso = choices === null || isStale ? null : choices.answer.lasso
-  const numbered = choices === null ? [] : shortcutSteps(choices.answer.possible)
-  useKeys(Object.fromEntries(Array.from({ length: 9 }, (_, i) => [String(i + 1), () => choose(numbered[i]?.choice)])))
+  const lasso = isStale ? null : (choices?.answer?.lasso ?? null)
+  const numbered = shortcutSteps(choices?.answer?.possible ?? [])
+  const keys = {
+    ...Object.fromEntries(Array.from({ length: 9 }, (_, i) => [String(i + 1), () => choose(numbered[i]?.choice)])),
+    ...stepKeys({ at: route.at, last: route.path.length - 1, goTo: moveTo }),
+    n: tools.next,
+    r: () => walkForm.current?.requestSubmit(),
+  }
+  useTypeAhead(isCurrent ? keys : {}, (key) => /\d/.test(key) && (isStale || tools.stop !== null))
   return (
     <>
       <Header header={header} />
@@ -47,25 +58,37 @@ export function Explorer({ document }: { readonly document: ExplorerDocument }):
         <p role="alert" class="notice">
           <bdi>{notice}</bdi>
         </p>
-        <div class="bar">
-          <Controls explored={explored} initial={initial} initialTotal={initialTotal} />
-          <Tools model={model} example={example} from={here} loop={lasso?.loop ?? null} seen={explored.seen} goTo={goTo} />
+        <p role="status" aria-label="change of the model" class="outcome">
+          {isCurrent && explored.outcome !== '' && <bdi>{explored.outcome}</bdi>}
+        </p>
+        <div inert={!isCurrent}>
+          <div class="bar">
+            <Controls explored={explored} initial={initial} initialTotal={initialTotal} />
+            <Tools tools={tools} walkForm={walkForm} example={example} loop={lasso?.loop ?? null} />
+          </div>
+          <LoopNotice lasso={lasso} at={route.at} />
+          <Panels
+            view={drawn?.view ?? emptyView}
+            at={route.at}
+            isAtEnd={route.at === route.path.length - 1}
+            lasso={lasso}
+            moveTo={moveTo}
+            branches={<Branches explored={explored} />}
+            choices={choices?.answer ? <Choices answer={choices.answer} isStale={isStale} seen={explored.seen} onChoose={choose} /> : null}
+          />
+          <NextCommands next={next} />
         </div>
-        <LoopNotice lasso={lasso} at={route.at} />
-        <Panels
-          view={drawn?.view ?? emptyView}
-          at={route.at}
-          isAtEnd={route.at === route.path.length - 1}
-          lasso={lasso}
-          moveTo={explored.moveTo}
-          branches={<Branches route={route} drawn={drawn} goTo={goTo} change={change} />}
-          choices={choices === null ? null : <Choices answer={choices.answer} isStale={isStale} seen={explored.seen} onChoose={choose} />}
-        />
-        <NextCommands next={next} />
       </main>
       <Foot facts={facts} summary="Constants and statistics" />
     </>
   )
+}
+
+type Verdict = Pick<ReportHeader, 'tone'> & Pick<ReportSummary, 'headline' | 'rule'>
+
+const reloadVerdicts: Readonly<Record<'loading' | 'failed', Verdict>> = {
+  loading: { tone: 'unsure', headline: 'loading the changed model', rule: null },
+  failed: { tone: 'bad', headline: 'the model has an error', rule: { name: null, text: 'correct the file and save it to continue' } },
 }
 
 /** The placeholder shown before the first response. */
@@ -80,7 +103,7 @@ const emptyView: PathResponse['view'] = {
   loop: null,
 }
 
-function verdictOf(answer: ChoicesResponse | null): Pick<ReportHeader, 'tone'> & Pick<ReportSummary, 'headline' | 'rule'> {
+function verdictOf(answer: ChoicesResponse | null): Verdict {
   if (answer === null) return { tone: 'unsure', headline: 'this state has not been checked yet', rule: null }
   const violated = [
     ...answer.findings.map((one) => ({ ...one, when: 'here' })),

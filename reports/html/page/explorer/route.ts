@@ -76,7 +76,7 @@ export function sharedLength(a: Path, b: Path): number {
 }
 
 /** Removes duplicates and prefixes of other paths, keeping the order. */
-function maximalBranches(branches: readonly Path[], path: Path): readonly Path[] {
+export function maximalBranches(branches: readonly Path[], path: Path): readonly Path[] {
   const unique: Path[] = []
   for (const branch of branches.toReversed()) if (![path, ...unique].some((other) => isPrefix(branch, other))) unique.unshift(branch)
   return unique.filter((branch, i) => !unique.some((other, j) => i !== j && isPrefix(branch, other))).slice(-branchesMax)

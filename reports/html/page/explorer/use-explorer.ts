@@ -1,30 +1,46 @@
 /** The explorer's client state: the route and the server's responses for it. */
 import { useCallback, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import type { ChoicesResponse, Path, PathResponse } from '../../../explorer/api.ts'
+import type { ChoicesResponse, Path, PathResponse, Revision } from '../../../explorer/api.ts'
 import { setHash } from '../hash.ts'
 import { isErrorResponse, requestApi } from './api-client.ts'
 import { navigateTo, type Route, readDigest, readRoute, selectStep, writeRoute } from './route.ts'
+import { type DescribedPath, useKnownPaths } from './use-known-paths.ts'
+import { useRelocation, useRelocationState } from './use-relocation.ts'
 
 export interface ExplorerState {
   readonly route: Route
+  /** The number of the model's version that the route refers to. */
+  readonly revision: number | undefined
+  /** False from a change of the model until the route refers to the new version. */
+  readonly isCurrent: boolean
+  /** Says what the last change of the model did to this path. Empty if there was none. */
+  readonly outcome: string
+  readonly known: ReadonlyMap<Path, DescribedPath | null>
   /** The latest path response, or null before the first. */
   readonly drawn: PathResponse | null
-  /** The latest choices response and the path it belongs to, or null. */
-  readonly choices: { readonly from: Path; readonly answer: ChoicesResponse } | null
+  /** The latest choices response and the path it belongs to, or null before the first. The answer is null after an error. */
+  readonly choices: { readonly from: Path; readonly answer: ChoicesResponse | null } | null
+  /** Whether `choices` does not yet belong to the selected state of the latest model. */
+  readonly isStale: boolean
   /** An error or notice to show. Empty if there is none. */
   readonly notice: string
-  readonly say: (notice: string) => void
-  /** The digests of the states visited since the page was opened. */
+  /** The digests of the states visited in this version of the model. */
   readonly seen: ReadonlySet<string>
   readonly moveTo: (at: number) => void
   readonly goTo: (path: Path) => void
   readonly change: (route: Route) => void
 }
 
-export function useExplorer(): ExplorerState {
+/** A response, with the number of the model's version that gave it. */
+type Versioned<T> = T & { readonly revision: number | undefined }
+
+export function useExplorer(latest: Revision | undefined): ExplorerState {
   const [route, setRoute] = useState(() => readRoute(location.hash))
-  const [drawn, setDrawn] = useState<PathResponse | null>(null)
-  const [choices, setChoices] = useState<ExplorerState['choices']>(null)
+  const [relocation, setRelocation] = useRelocationState(latest)
+  const { revision } = relocation
+  const isCurrent = latest === undefined || (latest.state === 'ready' && latest.number === revision)
+  const [drawn, setDrawn] = useState<Versioned<PathResponse> | null>(null)
+  const [choices, setChoices] = useState<Versioned<ExplorerState['choices']> | null>(null)
   const [notice, say] = useState('')
   // The route may change while a search is in flight, so callbacks read it from a ref.
   const current = useRef(route)
@@ -45,36 +61,51 @@ export function useExplorer(): ExplorerState {
     setHash(writeRoute(next), 'pushState')
     setRoute(next)
   }, [])
+  const known = useKnownPaths(drawn?.revision === revision ? drawn : null, route, revision)
+  const outcome = useRelocation(latest, relocation, route, known, (moved, next) => {
+    say('')
+    seen.current = new Set()
+    // A link that was never followed keeps its digest, which tells whether it is still valid.
+    if (next.chosen.length > 0) linkDigest.current = null
+    setHash(writeRoute(moved), 'replaceState')
+    setRoute(moved)
+    setRelocation(next)
+  })
   const path = route.path.join('.')
   const from = route.path.slice(0, route.at + 1)
   useEffect(() => {
+    if (!isCurrent) return
     const stop = new AbortController()
-    void requestApi('path', { path: route.path }, stop.signal).then((answer) => {
+    void requestApi(revision, 'path', { path: route.path }, stop.signal).then((answer) => {
       if (stop.signal.aborted) return
-      if (isErrorResponse(answer)) return say(answer.error)
+      if (isErrorResponse(answer)) {
+        // The diagram of an earlier version must not pass for this one's.
+        setDrawn((before) => (before?.revision === revision ? before : null))
+        return say(answer.error)
+      }
       for (const digest of answer.digests) seen.current.add(digest)
-      setDrawn(answer)
+      setDrawn({ ...answer, revision })
       if (answer.cut === null) return
       say(answer.cut)
       linkDigest.current = null
       setRoute({ path: answer.path, at: answer.path.length - 1, branches: [] })
     })
     return () => stop.abort()
-  }, [path])
+  }, [path, revision])
   useEffect(() => {
+    if (!isCurrent) return
     const stop = new AbortController()
-    void requestApi('choices', { path: from }, stop.signal).then((answer) => {
+    void requestApi(revision, 'choices', { path: from }, stop.signal).then((answer) => {
       if (stop.signal.aborted) return
       if (isErrorResponse(answer)) say(answer.error)
-      // On an error, drop the previous state's choices.
-      setChoices(isErrorResponse(answer) ? null : { from, answer })
+      setChoices({ from, answer: isErrorResponse(answer) ? null : answer, revision })
     })
     return () => stop.abort()
-  }, [from.join('.')])
+  }, [from.join('.'), revision])
   // Use a layout effect: by the time a normal effect runs, the URL may belong to the next route.
   useLayoutEffect(() => {
     // A response for another path has the wrong digests.
-    if (drawn === null || drawn.path.join('.') !== path) return
+    if (drawn === null || drawn.revision !== revision || drawn.path.join('.') !== path) return
     const digest = drawn.linkDigests[route.at] ?? ''
     if (linkDigest.current !== null && linkDigest.current !== digest)
       say('this link originally led to a different state: the model or its constants have changed')
@@ -83,10 +114,14 @@ export function useExplorer(): ExplorerState {
   }, [drawn, route])
   return {
     route,
+    revision,
+    isCurrent,
+    outcome,
+    known,
     drawn,
     choices,
+    isStale: !isCurrent || choices?.revision !== revision || choices?.from.join('.') !== from.join('.'),
     notice,
-    say,
     seen: seen.current,
     moveTo: (at) => change(selectStep(current.current, at)),
     goTo: (to) => change(navigateTo(current.current, to)),
