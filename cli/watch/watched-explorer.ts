@@ -21,7 +21,7 @@ interface Start<Request> {
 }
 
 /** A later message to a session's process. Without a question, it aborts the one with that ID. */
-interface Call {
+interface SessionCall {
   readonly id: number
   readonly question?: Question
 }
@@ -116,7 +116,7 @@ export class WatchedExplorer<Request> implements ExplorerBackend {
   }
 
   /** Ignores a failure to send, because the watcher reports the end of the process. */
-  #send(message: Start<Request> | Call): void {
+  #send(message: Start<Request> | SessionCall): void {
     this.#child?.send(message, () => {})
   }
 
@@ -137,7 +137,7 @@ export async function runWatchedSession<Request>(load: (request: Request) => Pro
   // The functions that build the state and the actions may have read data files.
   reportFiles()
   const running = new Map<number, AbortController>()
-  process.on('message', async ({ id, question }: Call) => {
+  process.on('message', async ({ id, question }: SessionCall) => {
     if (question === undefined) return running.get(id)?.abort()
     const controller = new AbortController()
     running.set(id, controller)

@@ -84,7 +84,7 @@ describe('the path and choices routes', () => {
     })
     const { possible, refused } = (await request(sessionOf(model), 'choices', { path: [0] })) as ChoicesResponse
     expect(possible.map(({ who }) => who)).toEqual(['teller 0', 'teller 1'])
-    expect(refused).toMatchObject([{ also: 'teller at write' }, { also: 'teller at write' }])
+    expect(refused).toMatchObject([{ also: 'teller to be at write' }, { also: 'teller to be at write' }])
   })
 
   it('list exactly the successors as enabled and all other action instances as disabled', async () => {

@@ -84,9 +84,9 @@ export function Explorer({ document: embedded }: { readonly document: ExplorerDo
   )
 }
 
-type Verdict = Pick<ReportHeader, 'tone'> & Pick<ReportSummary, 'headline' | 'rule'>
+type PageVerdict = Pick<ReportHeader, 'tone'> & Pick<ReportSummary, 'headline' | 'rule'>
 
-const reloadVerdicts: Readonly<Record<'loading' | 'failed', Verdict>> = {
+const reloadVerdicts: Readonly<Record<'loading' | 'failed', PageVerdict>> = {
   loading: { tone: 'unsure', headline: 'loading the changed model', rule: null },
   failed: { tone: 'bad', headline: 'the model has an error', rule: { name: null, text: 'correct the file and save it to continue' } },
 }
@@ -103,7 +103,7 @@ const emptyView: PathResponse['view'] = {
   loop: null,
 }
 
-function verdictOf(answer: ChoicesResponse | null): Verdict {
+function verdictOf(answer: ChoicesResponse | null): PageVerdict {
   if (answer === null) return { tone: 'unsure', headline: 'this state has not been checked yet', rule: null }
   const violated = [
     ...answer.findings.map((one) => ({ ...one, when: 'here' })),
