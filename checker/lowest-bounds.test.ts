@@ -138,6 +138,18 @@ describe('lowestBounds', () => {
     expect(findLowest(store)?.lowered).toEqual({ replicas: 2 })
   })
 
+  it('is absent for a known bug that consists of its constants', () => {
+    const { actions } = counter.spec
+    const bugs = { hasty: { about: '', constants: { quorum: 1 } } }
+    const model = defineModel({ ...counter.spec, bugs, actions: (on, c) => actions(on, c, () => c.quorum === 1) } as never) as Model
+    expect(check(model, { bugs: ['hasty'], probeBounds: true })).toMatchObject({ verdict: 'violated' })
+    expect(findLowest(model, { bugs: ['hasty'] })).toBeUndefined()
+  })
+
+  it('does not depend on the size of another constant', () => {
+    expect(findLowest(counter, { bugs: ['blind'], constants: { timeout: 2 ** 40 } })?.lowered).toEqual({ clients: 2, rounds: 2, polls: 0 })
+  })
+
   it('stops at a value that the model rejects', () => {
     const { state } = counter.spec
     const picky = defineModel({

@@ -13,7 +13,6 @@
  */
 
 import { clamp, pick, sortBy } from '../core/collections.ts'
-import { sameJson } from '../core/json.ts'
 import { unit } from './bound-probes.ts'
 import { checkLasso } from './interpreter/check-lasso.ts'
 import { replayStates, type State, simulation } from './interpreter/simulation.ts'
@@ -52,6 +51,10 @@ export function findLowestBounds(instance: Program, result: CheckResult, simpler
   const violation = result.violations[0] as Violation
   const { property } = violation
   const descent = new Descent(instance, violation)
+  // A known bug without a switch consists of its constants, so no fix could hold with them.
+  const { model, bugs } = instance
+  const setsDesign = (bug: string): boolean => Object.keys(model.bugs[bug]?.constants ?? {}).some((name) => !isBound(model.constants[name]))
+  if (!descent.needsBugs && bugs.some(setsDesign)) return null
   if (simpler !== null) descent.adopt(simpler)
   descent.lowerByReplay()
   descent.lowerBySearch(new VariantProber(instance, property, chooseBudget(instance, result), limits))
@@ -93,7 +96,7 @@ class Descent {
   /** The bounds of a stall that count nodes. A further node always has something to do, so they are never raised again. */
   readonly #processBounds: readonly string[]
   /** Whether the first counterexample is none without the known bugs that are switched on. */
-  readonly #needsBugs: boolean
+  readonly needsBugs: boolean
   readonly #isStall: boolean
   #run: InterpretedRun
   #replayedSteps = 0
@@ -108,10 +111,10 @@ class Descent {
     const numbers = Object.keys(constants).filter((name) => typeof constants[name] === 'number' && constants[name] > minOf(model, name))
     const bounds = numbers.filter((name) => isBound(model.constants[name]))
     this.#nodeCounts = numbers.filter((name) => !bounds.includes(name) && countsNodes(this.#run, name))
-    this.#needsBugs = bugs.length > 0 && numbers.length > 0 && this.#repeat(this.#run, {}, []) === null
+    this.needsBugs = bugs.length > 0 && numbers.length > 0 && this.#repeat(this.#run, {}, []) === null
     this.#processBounds = this.#isStall ? bounds.filter((name) => countsNodes(this.#run, name)) : []
     const isLowerable = (bound: string): boolean =>
-      !this.#isStall || this.#needsBugs || this.#processBounds.includes(bound) || limitsOnlyOptionalSteps(this.#run, bound, trace)
+      !this.#isStall || this.needsBugs || this.#processBounds.includes(bound) || limitsOnlyOptionalSteps(this.#run, bound, trace)
     // A trace may need fewer nodes once it has lost the steps that the bounds rule out.
     this.#names = [...bounds.filter(isLowerable), ...this.#nodeCounts]
   }
@@ -152,7 +155,7 @@ class Descent {
     const isNodeCount = (name: string): boolean => this.#nodeCounts.includes(name)
     // Fewer nodes can stall for want of a quorum, and only a known bug's switch would show that.
     const isRisky = (name: string): boolean =>
-      this.#isStall && !this.#needsBugs && (isNodeCount(name) || this.#processBounds.includes(name))
+      this.#isStall && !this.needsBugs && (isNodeCount(name) || this.#processBounds.includes(name))
     const names = this.#names.filter((name) => !isRisky(name))
     // Nodes multiply the states most, and a high bound is likelier to be too high than a low one.
     const open = new Set(sortBy(names, (name) => (isNodeCount(name) ? -Infinity : -(this.constants[name] as number))))
@@ -198,7 +201,7 @@ class Descent {
 
   /** Returns whether a counterexample with lower constants has the same cause as the first, as far as its steps can tell. */
   #isAlike(run: InterpretedRun): boolean {
-    if (this.#needsBugs && this.#repeat(run, {}, []) !== null) return false
+    if (this.needsBugs && this.#repeat(run, {}, []) !== null) return false
     const { model, constants } = this.#original
     const bounds = Object.keys(constants).filter((name) => isBound(model.constants[name]) && !this.#processBounds.includes(name))
     return !this.#isStall || this.#repeat(run, pick(constants, bounds)) !== null
@@ -296,12 +299,12 @@ function limitsOnlyOptionalSteps(run: InterpretedRun, bound: string, { kind }: T
 function countsNodes(run: InterpretedRun, name: string): boolean {
   const { model, constants, bugs, actions } = run.sim.program
   const count = constants[name] as number
-  const ids = Array.from({ length: count }, (_, id) => id)
+  const hasOnePerNode = ({ each }: ProgramAction): boolean => each.length === count && each.every((element, id) => element === id)
   const compare = (): boolean => {
     const sim = simulation(program(model, { bugs, constants: { ...constants, [name]: count - 1 } }))
     const [initial, fewer] = [run.states[0] as State, findInitialState(sim, run)]
     if (fewer === null || countArguments({ sim, states: [fewer] }) >= countArguments(run)) return false
-    return countValues(fewer) < countValues(initial) || actions.some(({ each }) => sameJson(each, ids))
+    return countValues(fewer) < countValues(initial) || actions.some(hasOnePerNode)
   }
   return ignoreRejection(compare) === true
 }
