@@ -44,7 +44,7 @@ function walkReport(length: number, views: ReportDocument['views']): ReportDocum
     steps.push({ action, args, process })
     state = after
   }
-  const origin = { strategy: 'random', seed: 1, ...noProperty, message: 'were chosen at random' } as const
+  const origin = { strategy: 'random', seed: 1, ...noProperty, message: 'was chosen at random' } as const
   const trace = pathDocument(instance, origin, sim.record(first as State), steps)
   return traceReport(replay(raft, trace), { views })
 }

@@ -16,12 +16,12 @@ import { summarizeCheck } from './search/caveats.ts'
 import type { CheckResult, NeedlessFaults } from './search/result.ts'
 import { settingsOf } from './settings.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
-import { type ProbeLimits, type Variant, VariantProber } from './variant-prober.ts'
+import { type ProbedVariant, type ProbeLimits, VariantProber } from './variant-prober.ts'
 
 /** The number of units for all probes of one question. Each probe may use half of them. */
 const budget = 3
 
-function searchVariant(prober: VariantProber, variant: Variant): ReturnType<VariantProber['search']> {
+function searchVariant(prober: VariantProber, variant: ProbedVariant): ReturnType<VariantProber['search']> {
   return prober.search(variant, Math.max(shareMin, Math.min(prober.remaining, budget / 2)))
 }
 

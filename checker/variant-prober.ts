@@ -15,7 +15,7 @@ import { settingsOf } from './settings.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
 
 /** How a variant differs from its model, and how it is searched. */
-export interface Variant extends Pick<CheckOptions, 'constants' | 'seed'> {
+export interface ProbedVariant extends Pick<CheckOptions, 'constants' | 'seed'> {
   readonly adapt: (action: ProgramAction) => ProgramAction
   /** `bfs` by default. */
   readonly strategy?: 'bfs' | 'swarm'
@@ -48,7 +48,7 @@ export class VariantProber {
   }
 
   /** Searches a variant with at most `share` units, and returns its counterexample or else its verdict. */
-  search({ adapt, constants, strategy = 'bfs', ...rest }: Variant, share: number): Violation | 'holds' | 'inconclusive' {
+  search({ adapt, constants, strategy = 'bfs', ...rest }: ProbedVariant, share: number): Violation | 'holds' | 'inconclusive' {
     const instance = this.#instance
     const timeMs = this.#deadline - settingsOf(this.#options).clock.now()
     if (timeMs <= 0) this.remaining = 0
