@@ -278,7 +278,7 @@ it.skipIf(redisSkipNote !== '')(`the guide to locks gives the answers that it st
 })
 
 it('the guide to replicated services finds a bug in each, and passes after their fixes', () => {
-  const project = new TutorialProject('how-to/test-a-replicated-service.md')
+  const project = new TutorialProject('how-to/test-nodes.md')
   const bugs = {
     'quorum-store.mjs': 'no-tombstones',
     'sibling-store.mjs': 'siblings-dropped',

@@ -1,4 +1,4 @@
-// The smallest store that docs/reference/dynamo-drivers.md allows: reads and writes, without any optional feature. Unlike the example, it
+// The smallest store that docs/reference/drivers.md#dynamo allows: reads and writes, without any optional feature. Unlike the example, it
 // sends messages to itself, and names them differently. Each argument switches on a variation or a fault.
 import { createInterface } from 'node:readline'
 
