@@ -7,7 +7,8 @@ import { showConsistency } from '../histories/drawing/show-history.ts'
 import { copyResult } from '../histories/recording/plain-copy.ts'
 import { type ConsistencyResult, lacksOperations } from '../properties/decision.ts'
 import type { HistoryEvent } from '../properties/history.ts'
-import type { LevelName } from '../properties/levels/names.ts'
+import { levels } from '../properties/levels/index.ts'
+import { type LevelName, linearizability } from '../properties/levels/names.ts'
 import type { Review } from '../properties/review/rule.ts'
 import { noCaveats } from '../properties/review/sample.ts'
 import { acknowledgement, list } from '../properties/signature.ts'
@@ -81,7 +82,7 @@ export class ConsistencyCheck {
     const [property] = this.#awaited
     if (property === undefined) return null
     if (isLate || this.#failed?.round.isCurrent !== true) this.#round ??= this.#beginRound()
-    return this.#violation ?? { property, message: 'the final reads have not returned' }
+    return addSentence(this.#violation ?? { property, message: 'the final reads have not returned' })
   }
 
   /**
@@ -94,7 +95,11 @@ export class ConsistencyCheck {
       const events = this.#history.events
       const outcome = this.#decide(level, events)
       if ('hasHeld' in outcome) this.#coverage[level] = outcome
-      else this.#simulator.fail({ ...outcome, evidence: () => showConsistency(this.#review(level, this.#convert(events), 'small').result) })
+      else
+        this.#simulator.fail({
+          ...addSentence(outcome),
+          evidence: () => showConsistency(this.#review(level, this.#convert(events), 'small').result),
+        })
     }
     return this.#coverage
   }
@@ -239,4 +244,9 @@ export class ConsistencyCheck {
 /** @param process the ID of a node, or the host name of a program */
 function nameNode(process: number | string): string {
   return typeof process === 'number' ? `node ${process}` : process
+}
+
+/** Adds what the violated level requires. */
+function addSentence(violation: ClusterViolation): ClusterViolation {
+  return { ...violation, sentence: levels[violation.property]?.about ?? linearizability }
 }

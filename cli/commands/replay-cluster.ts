@@ -11,8 +11,9 @@ import { pick } from '../../core/collections.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { shellQuote } from '../../core/text/shell-quote.ts'
 import { renderLines, span, visible, wrap } from '../../core/text/text.ts'
+import { findRequirement } from '../../traces/drawing/headline.ts'
 import { describeSkipped } from '../../traces/drivers/property-selection.ts'
-import { describeVerdict } from '../../traces/replay/show-run.ts'
+import { describeVerdict, layOutRequirement } from '../../traces/replay/show-run.ts'
 import type { ClusterDescription } from '../../traces/steering/cluster-target.ts'
 import { exitStatus, type Io, textOptionsFor } from '../io.ts'
 import { type CommandOption, commandText } from '../output/command-text.ts'
@@ -122,6 +123,7 @@ async function runAndReport(
     width: printing.width,
     indent: 2,
   })
+  const requirement = layOutRequirement(findRequirement(property ?? '', failed?.run.simulator.violation?.sentence), printing.width)
   const repeat: readonly CommandOption[] = [
     ['--on', name],
     ...driverOptions(pick(flags, ['skipProperty'])),
@@ -129,7 +131,7 @@ async function runAndReport(
   ]
   const debug = replay === null ? '' : commandLines([{ what: 'debug', command: `${commandText('replay', [], repeat)} --break-at STEP` }])
   const formatText = (): string =>
-    `${report === null ? '' : `${report}\n\n`}${renderLines(headline, printing.colour)}${caveatsText(caveats, printing)}${debug}`
+    `${report === null ? '' : `${report}\n\n`}${renderLines([...headline, ...requirement], printing.colour)}${caveatsText(caveats, printing)}${debug}`
   const save = async (): Promise<void> => {
     if (html === undefined) return
     if (failed === undefined) (json ? io.stderr : io.stdout).write(`no counterexample, so nothing was written to ${shellQuote(html)}\n`)

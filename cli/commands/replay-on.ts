@@ -20,7 +20,7 @@ import { type TraceDocument, writeTrace } from '../../traces/document/format.ts'
 import type { RealVerdict, RecordedRun } from '../../traces/document/recorded-run.ts'
 import { type Replay, replay } from '../../traces/document/replay.ts'
 import { drawClusterComparison } from '../../traces/drawing/cluster-comparison.ts'
-import { executionOf } from '../../traces/drawing/execution.ts'
+import { drawable } from '../../traces/drawing/drawable.ts'
 import { DriverTarget } from '../../traces/drivers/implementation/driver-target.ts'
 import { runTrace } from '../../traces/fuzz/walked-target.ts'
 import type { Adapter } from '../../traces/replay/adapter.ts'
@@ -225,7 +225,7 @@ function reportRuns(request: TargetReplayRequest, outcome: ReplayOutcome, isInte
     warnings,
   }
   const formatText = (printing: TextOutputOptions): string =>
-    `${showRun(narrateRun(recorded, executionOf(request.replayed).steps), { width: printing.width, colours: printing.colour })}${caveatsText(run, printing)}${notes.map((line) => `${line}\n`).join('')}`
+    `${showRun(narrateRun(recorded, request.replayed), { width: printing.width, colours: printing.colour })}${caveatsText(run, printing)}${notes.map((line) => `${line}\n`).join('')}`
   const verdict = run === first ? checkVerdicts[run.verdict] : 'inconclusive'
   return reportResult({ verdict, warnings, isInterrupted, document, formatText }, request.flags, io)
 }
@@ -333,8 +333,8 @@ function saveOutputs(
     const command = commandText('replay', [file], targetOptions(flags))
     const next = commandsAfterReplay({ file, model: flags.model, target: targetOptions(flags), html, canStop })
     const report = traceReport({ ...replayed, trace }, { command, next })
-    const nodes = log === undefined ? null : drawClusterComparison(log, run)
-    const views = [...(nodes === null ? [] : [nodesView(nodes)]), ...report.views]
+    const nodes = log === undefined ? null : drawClusterComparison(log, run, drawable(replayed))
+    const views = [...(nodes === null ? [] : [nodesView(nodes, run.verdict)]), ...report.views]
     saveText(
       reportHtml({
         header: {

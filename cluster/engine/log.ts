@@ -91,6 +91,8 @@ export interface LoggedStep {
   readonly timerMs?: number
   /** Whether the step is drawn even if it has no visible effect. */
   isNotable?: boolean
+  /** True if the node stops in this step, and false if it starts. */
+  readonly isDown?: boolean
   readonly received?: LoggedMessage
   readonly lost?: LoggedMessage
   readonly sent: LoggedMessage[]
@@ -178,7 +180,7 @@ export class RunLog {
     const isInHandler = fault.effects > 0
     if (fault.kind === 'crash') {
       if (isInHandler) this.markStep('isLandmark')
-      this.beginStep(fault.node, isInHandler ? 'crashes in that handler' : 'crashes', { isLandmark: true })
+      this.beginStep(fault.node, isInHandler ? 'crashes in that handler' : 'crashes', { isLandmark: true, isDown: true })
       return
     }
     // Only a crash ends the handler that it interrupts. Otherwise the handler's step must remain the current one.

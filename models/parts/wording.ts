@@ -2,8 +2,7 @@
 import { joinWithAnd } from '../../core/text/quantities.ts'
 import type { Content } from './clients.ts'
 
-/** The sentence of the property `linearizable`. */
-export const linearizability: string = 'each operation appears to take effect at one instant between its call and its return'
+export { linearizability } from '../../properties/levels/names.ts'
 
 /** Names the numbered things of one kind, such as `server 1`, `servers 1 and 2` or `no server`. */
 export function formatNumbered(noun: string, numbers: readonly number[]): string {

@@ -109,6 +109,8 @@ export interface DrawnStep {
   readonly number?: string
   /** The lines of code that sent the step's messages, in a run of real nodes. */
   readonly messageSources?: readonly MessageSource[]
+  /** The lanes whose real nodes are down after the step. */
+  readonly downLanes?: readonly number[]
   readonly action: string
   /** The action and its arguments, with messages by name: `receive(1, m2)`. */
   readonly text: string

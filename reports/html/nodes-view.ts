@@ -1,9 +1,13 @@
 /** Builds the report view for the nodes that a model's trace has steered. */
+import type { RealVerdict } from '../../traces/document/recorded-run.ts'
 import type { ClusterComparison } from '../../traces/drawing/cluster-comparison.ts'
 import type { PropertyStrip, TraceView } from './document.ts'
 import { traceView } from './trace-view.ts'
 
-export function nodesView({ drawn, comparisons }: ClusterComparison): TraceView {
+/** The step bar shows the violation if the nodes have one, and otherwise whether they match the model. */
+export function nodesView({ drawn, comparisons }: ClusterComparison, verdict: RealVerdict): TraceView {
+  const view = { ...traceView(drawn), comparisons }
+  if (verdict === 'reproduced') return view
   const holds = comparisons.map(({ isAllowed }) => isAllowed)
   // The run ends with the model's step that differs, and the nodes are compared after the last of its events.
   const first = holds.includes(false) ? holds.length - 1 : null
@@ -15,5 +19,5 @@ export function nodesView({ drawn, comparisons }: ClusterComparison): TraceView 
     first,
     message: first === null ? '' : drawn.trace.message,
   }
-  return { ...traceView(drawn), properties: [strip], comparisons }
+  return { ...view, properties: [strip] }
 }

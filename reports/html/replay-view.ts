@@ -14,7 +14,7 @@ const tones = { reproduced: 'bad', prevented: 'good', conforms: 'good', diverged
 
 /** Adapts a trace's header to describe the outcome of its replay. */
 export function replayHeader(header: ReportHeader, opening: ReportSummary, run: RecordedRun): ReportHeader {
-  const { target, verdict, reason, rows, at } = run
+  const { target, verdict, reason, rows, at, requirement } = run
   const label = describeVerdict(run)
   const differing = rows.find(({ isAllowed }) => !isAllowed)
   const isOutcome = differing !== undefined && reason === `${differing.text}: ${differing.real}`
@@ -23,6 +23,7 @@ export function replayHeader(header: ReportHeader, opening: ReportSummary, run: 
   const executed = new Set(rows.flatMap(({ of, real }) => (of > 0 && real !== null ? [of] : [])))
   const taken = rows.some(({ real }) => real === null) ? executed.size : all
   const steps = taken === all ? `all ${formatCount(all)} steps were taken` : `${formatCount(taken)} of ${formatCount(all)} steps were taken`
+  const outcome = `${label.charAt(0).toUpperCase()}${label.slice(1)}${at === null ? '' : ` at step ${at}`}:`
   return {
     ...header,
     title: `${header.title} on ${target}`,
@@ -32,9 +33,13 @@ export function replayHeader(header: ReportHeader, opening: ReportSummary, run: 
       ...opening,
       what: `replay of a ${opening.what}`,
       headline: visible(isOutcome ? `${reason}; the model allows ${differing.model}` : reason),
-      rule: { name: `${label.charAt(0).toUpperCase()}${label.slice(1)}${at === null ? '' : ` at step ${at}`}:`, text: steps },
-      // Omit the descriptions of the model's bugs, which do not apply to the real system.
-      about: [],
+      // The descriptions of the model's bugs are omitted, because they do not apply to the real system.
+      ...(requirement === undefined
+        ? { rule: { name: outcome, text: steps }, about: [] }
+        : {
+            rule: { name: visible(requirement.property), text: `requires: ${visible(requirement.sentence)}` },
+            about: [`${outcome} ${steps}`],
+          }),
     },
   }
 }

@@ -38,7 +38,7 @@ export function traceReport(replayed: Replay | Drawable, options: TraceReportOpt
   const { next = command === undefined ? [] : [{ what: 'Reproduce this result', command }] } = options
   const drawn = drawable(replayed)
   const header = headerOf(drawn)
-  const { real } = replayed.trace
+  const real = replayed.trace.real && narrateRun(replayed.trace.real, replayed, drawn)
   const opening = buildSummary(replayed, drawn, header.sentence, next)
   return {
     header: {
@@ -50,12 +50,7 @@ export function traceReport(replayed: Replay | Drawable, options: TraceReportOpt
       ],
       command: command ?? null,
     },
-    views: [
-      ...(real === undefined ? [] : [replayView(narrateRun(real, drawn.execution.steps))]),
-      traceView(replayed, drawn),
-      ...clientHistoryViews(drawn),
-      ...views,
-    ],
+    views: [...(real === undefined ? [] : [replayView(real)]), traceView(replayed, drawn), ...clientHistoryViews(drawn), ...views],
   }
 }
 

@@ -25,24 +25,31 @@ import { markOf, operationTexts, shortChanges, stepWords, textOf } from '../../t
 import type { DrawnStep, Lane, Partition, PropertyStrip, TraceMessage, TraceView } from './document.ts'
 
 export function traceView(replayed: Replay | Drawable, drawn: Drawable = drawable(replayed)): TraceView {
-  const { trace, stepNumbers, messageSources } = drawn
+  const { trace, stepNumbers, messageSources, downLanes, hidesState } = drawn
   const path = pathView(includeFailedStep(drawn))
+  const accumulators = drawn.execution.slots.flatMap(({ name, type }) => (type === null ? [] : [name]))
   return {
     ...path,
+    ...(hidesState && { initial: Object.fromEntries(Object.entries(path.initial).filter(([name]) => !accumulators.includes(name))) }),
     steps: path.steps.map((step, i) => ({
       ...step,
       ...(stepNumbers?.[i] !== undefined && { number: stepNumbers[i] }),
       ...(messageSources?.[i]?.length && { messageSources: messageSources[i] }),
+      ...(downLanes?.[i]?.length && { downLanes: downLanes[i] }),
+      // The step of a real node is an event, and has no arguments.
+      ...(hidesState && { text: step.action }),
     })),
     properties: 'program' in replayed ? stripsOf(replayed) : recordedStrips(drawn),
     loop: trace.loop ?? null,
-    exports: { ...exportTrace(writeTrace(selfContained(drawn))), mmd: traceMermaid(replayed), 'itf.json': traceItf(drawn) },
+    exports: { mmd: traceMermaid(replayed), ...(!hidesState && exportStates(drawn)) },
   }
 }
 
-/** A page contains no secrets, and a redacted trace would not replay, so a trace with a secret is not offered. */
-function exportTrace(json: string): TraceView['exports'] {
-  return redact(json) === json ? { json } : {}
+/** Returns the formats that list whole states. */
+function exportStates(drawn: Drawable): TraceView['exports'] {
+  const json = writeTrace(selfContained(drawn))
+  // A page contains no secrets, and a redacted trace would not replay, so a trace with a secret is not offered.
+  return { ...(redact(json) === json && { json }), 'itf.json': traceItf(drawn) }
 }
 
 /** Builds the view of an executed trace, without properties or exports. */

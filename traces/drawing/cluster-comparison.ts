@@ -21,10 +21,18 @@ export interface ClusterComparison {
 /** The depth to which the observed state is split into rows. */
 const maxRowDepth = 3
 
-/** Returns null if the run has no step to draw. */
-export function drawClusterComparison({ simulator, stepCounts }: SteeredLog, { steps, reason }: RealRun): ClusterComparison | null {
+/**
+ * Returns null if the run has no step to draw.
+ * @param model the trace that has steered the nodes
+ */
+export function drawClusterComparison(
+  { simulator, stepCounts }: SteeredLog,
+  { steps, reason, otherProperty }: RealRun,
+  model: Drawable,
+): ClusterComparison | null {
   if (steps.length === 0) return null
-  const drawn = drawClusterLog(simulator, maxDrawnSteps.html, { property: 'the model', message: reason })
+  const { property, sentence = '' } = (otherProperty !== undefined && simulator.violation) || { property: model.trace.property, sentence: model.sentence }
+  const drawn = drawClusterLog(simulator, maxDrawnSteps.html, { property, sentence, message: reason })
   const compared = steps.map(compareStep)
   const findComparison = (serial: number): StepComparison =>
     compared[stepCounts.findIndex((count) => serial < count)] ?? (compared.at(-1) as StepComparison)

@@ -2,6 +2,7 @@
 import { doesNotHold } from '../../checker/internal.ts'
 import { visible } from '../../core/text/text.ts'
 import { rewordViolation } from '../../properties/in-models/wording.ts'
+import type { Requirement } from '../document/recorded-run.ts'
 import { findingText } from '../document/replay.ts'
 import { nameActor } from './client-events.ts'
 import type { Drawable } from './drawable.ts'
@@ -18,8 +19,7 @@ export function buildHeadline(
 ): Headline {
   const { property, kind, loop, steps } = trace
   const name = visible(property)
-  // A property without a description has its failure message as one, which would only repeat the headline.
-  const rule = sentence === `${property}${doesNotHold}` ? '' : visible(sentence)
+  const rule = visible(findRequirement(property, sentence)?.sentence ?? '')
   const verb = kind === 'sometimes' ? 'is witnessed' : 'is violated'
   // A property without a specific message reports its description instead, which should not be printed twice.
   const hasSpecificMessage = kind === 'sometimes' || (finding.message !== '' && !(sentence !== '' && finding.message.endsWith(sentence)))
@@ -40,6 +40,11 @@ export function buildHeadline(
     headline: loop === undefined ? happened : `${happened}: ${loopText(loop, steps.length)}`,
     rule: { name, text: rule === '' || rule === happened ? `${verb}${where}` : `${where} requires: ${rule}`.trimStart() },
   }
+}
+
+/** Returns `undefined` for a property without a description. In a model, such a property has its failure message as its sentence. */
+export function findRequirement(property: string, sentence = ''): Requirement | undefined {
+  return sentence === '' || sentence === `${property}${doesNotHold}` ? undefined : { property, sentence }
 }
 
 function loopText(loop: number, steps: number): string {

@@ -91,7 +91,7 @@ export function showReplay(replayed: Replay | Drawable, options: ShowOptions = {
   lines.push([], ...packLines(meanings, width, '   ').flatMap((line) => wrap(line, { width, indent: 2 })))
   for (const error of execution.narrationErrors ?? []) lines.push(...wrap([span(`! ${visible(error)}`, 'yellow')], { width, indent: 2 }))
   const { real } = trace
-  const run = real === undefined ? '' : `\n${showRun(verbose ? real : narrateRun(real, execution.steps), { width, colours: colour })}`
+  const run = real === undefined ? '' : `\n${showRun(verbose ? real : narrateRun(real, replayed, drawn), { width, colours: colour })}`
   return `${renderLines(lines, colour).replace(/^\n+|(?<=\n\n)\n+/g, '')}${run}`
 }
 

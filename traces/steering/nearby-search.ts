@@ -124,6 +124,10 @@ export async function replayNearby(
   const options = isResized ? { ...given, nodes: guide.nodes } : given
   const describeFailure = (failed: FailedRun, foundBy: 'trace' | 'search', runs: number): NearbyReplay => {
     const notes = isResized ? [...failed.notes, `To repeat this run with checkCluster, also set nodes: ${guide.nodes}.`] : failed.notes
+    const { simulator } = failed.run
+    // The user's properties have no descriptions, but one that has the name of the trace's property stands for it.
+    if (simulator.violation?.property === trace.property)
+      simulator.violation = { sentence: trace.drawing?.sentence ?? '', ...simulator.violation }
     return {
       verdict: 'reproduced',
       ...explainFailure(trace, guide, failed, foundBy, runs),

@@ -12,8 +12,11 @@ import { bookkeeping } from '../drivers/cluster.ts'
 import { isLeading, logOf, type RaftCell, type RaftNodeState, raftStateSchema, updateMemory } from '../drivers/raft/node-state.ts'
 import { declareNodeProperties, exercisingStates } from '../drivers/raft/properties.ts'
 
-/** Checks a property after the node `name` has gone from `before` to `after`. `cells` contains the latter. */
-type NodeCheck = (cells: readonly RaftCell[], before: RaftCell | undefined, after: RaftCell, name: string) => PredicateResult
+interface NodeCheck {
+  readonly sentence: string
+  /** Checks the property after the node `name` has gone from `before` to `after`. `cells` contains the latter. */
+  check(cells: readonly RaftCell[], before: RaftCell | undefined, after: RaftCell, name: string): PredicateResult
+}
 
 /** The time for which a leader may show a later term without counting as its leader. */
 const maxStepDownMs = 20
@@ -68,9 +71,9 @@ export class RaftRun implements MonitoredRun {
     this.#sources[node.id] = { node, text, isStale: false }
     for (const { properties, isMet } of exercisingStates) if (isMet(after)) for (const name of properties) this.exercised.add(name)
     const cells = listServers(this.#simulator).map((id) => this.#viewCell(id))
-    for (const [property, check] of this.#checks) {
+    for (const [property, { sentence, check }] of this.#checks) {
       const result = check(cells, before, after, this.#simulator.nameOf(node.id))
-      if (result !== true) this.#simulator.fail({ property, message: String(result) })
+      if (result !== true) this.#simulator.fail({ property, message: String(result), sentence })
     }
   }
 
@@ -119,17 +122,23 @@ function createCell(before: RaftCell | undefined, state: RaftNodeState, hasResta
 function declareChecks(nodes: number): Record<string, NodeCheck> {
   return declareNodeProperties<NodeCheck>(
     {
-      always: (_, parts) => (node) => {
-        for (const name in parts) {
-          const result = parts[name]?.({ node })
-          if (result !== true) return result ?? true
-        }
-        return true
-      },
-      step: (_, __, check) => (_cells, before, after, name) => {
-        const result = before === undefined || check(before, after)
-        return result === true || `on ${name}, ${result}`
-      },
+      always: (sentence, parts) => ({
+        sentence,
+        check: (node) => {
+          for (const name in parts) {
+            const result = parts[name]?.({ node })
+            if (result !== true) return result ?? true
+          }
+          return true
+        },
+      }),
+      step: (sentence, _, check) => ({
+        sentence,
+        check: (_cells, before, after, name) => {
+          const result = before === undefined || check(before, after)
+          return result === true || `on ${name}, ${result}`
+        },
+      }),
     },
     nodes,
   )

@@ -82,9 +82,9 @@ function Headline({ tone, size, children }: HeadlineProperties): JSX.Element {
   )
 }
 
-/** Returns the CSS class that capitalizes a sentence, unless it starts with an identifier such as `electionSafety` or `x`. */
+/** Returns the CSS class that capitalizes a sentence, unless it starts with a name such as `electionSafety`, `x` or that of a property. */
 function sentenceClass(text: string): string {
-  return /^[a-z]{2,}[ ,:]/.test(text) ? 'sentence' : ''
+  return /^[a-z]{2,}[ ,:](?!is (violated|witnessed))/.test(text) ? 'sentence' : ''
 }
 
 function Facts({ facts }: { readonly facts: readonly Fact[] }): JSX.Element {

@@ -36,7 +36,7 @@ export function formatLocation({ cell, view, step, compared, operation, edge }: 
   return `#view=${view}${maybe('step', step)}${maybe('with', compared)}${maybe('operation', operation)}${maybe('edge', edge)}${maybe('cell', cell)}`
 }
 
-/** Returns the current location and a function that updates some of its fields. */
+/** Returns the current location and a function that updates some of its fields. The browser's Back undoes a change of tab. */
 export function usePageLocation(): readonly [PageLocation, (to: Partial<PageLocation>) => void] {
   const [place, setPlace] = useState(() => parseLocation(currentHash()))
   useLayoutEffect(() => {
@@ -45,8 +45,9 @@ export function usePageLocation(): readonly [PageLocation, (to: Partial<PageLoca
     return () => removeEventListener('hashchange', follow)
   }, [])
   const go = useCallback((to: Partial<PageLocation>) => {
-    const next = { ...parseLocation(currentHash()), ...to }
-    setHash(formatLocation(next), 'replaceState')
+    const from = parseLocation(currentHash())
+    const next = { ...from, ...to }
+    setHash(formatLocation(next), next.view === from.view ? 'replaceState' : 'pushState')
     // Notify every component that uses this hook.
     dispatchEvent(new HashChangeEvent('hashchange'))
   }, [])

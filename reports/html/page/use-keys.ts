@@ -1,4 +1,4 @@
-/** Page-wide keyboard shortcuts. They are ignored while a form control or tab has the focus. */
+/** Page-wide keyboard shortcuts. They are ignored while a form control has the focus. */
 import { useLayoutEffect } from 'preact/hooks'
 
 export function useKeys(keys: Readonly<Record<string, () => unknown>>): void {
@@ -8,7 +8,7 @@ export function useKeys(keys: Readonly<Record<string, () => unknown>>): void {
       const act = keys[event.key]
       if (act === undefined || event.ctrlKey || event.altKey || event.metaKey || event.defaultPrevented) return
       const { target } = event
-      if (target instanceof Element && target.matches('input, select, textarea, [role=tab]')) return
+      if (target instanceof Element && target.matches('input, select, textarea')) return
       event.preventDefault()
       act()
     }

@@ -7,6 +7,8 @@ interface Properties {
   readonly message: TraceMessage
   readonly scale: Scale
   readonly y: (step: number) => number
+  /** The vertical offset of a call, or of the end of a message in flight. */
+  readonly shift: number
   /** Returns the half-width of the marker on a lane at a step. */
   readonly reach: (lane: number, step: number) => number
   /** True if the sender's lane is the one that takes the sending step. */
@@ -16,14 +18,14 @@ interface Properties {
   readonly head: string
 }
 
-export function Arrow({ message, scale, y, reach, isOwn, step, head }: Properties): JSX.Element {
+export function Arrow({ message, scale, y, shift, reach, isOwn, step, head }: Properties): JSX.Element {
   const { name, isCall, from, to, text, label = text, sent, ended, isLost, copyOf } = message
   const { gap } = scale
   const way = from === null ? 1 : Math.sign(to - from)
   const x1 = from === null ? laneX(to, scale) - gap / 2 : laneX(from, scale) + way * (isOwn ? reach(from, sent) : 0)
   const x2 = laneX(to, scale) - way * (ended === null || isLost ? 0 : reach(to, ended))
-  const y1 = y(sent)
-  const y2 = ended === null ? y1 : y(ended)
+  const y1 = y(sent) + (isCall ? shift : 0)
+  const y2 = y(ended ?? sent) + shift
   const isNow = sent === step || ended === step
   const kind = isLost ? 'lost' : ended === null ? 'waiting' : 'delivered'
   // A message to its own sender is drawn as a loop.
@@ -35,7 +37,7 @@ export function Arrow({ message, scale, y, reach, isOwn, step, head }: Propertie
   function stop(isNear: boolean): [number, number] {
     const short = Math.min(0.5, Math.min(18, gap * 0.4) / Math.abs(x2 - x1))
     const part = isNear ? 1 - short : short
-    return [x1 + (x2 - x1) * part, y1 + (y2 - y1) * part]
+    return [x1 + (x2 - x1) * part, isNear ? y1 + (y2 - y1) * part : y2]
   }
   return (
     <g class={`message ${kind}${isNow ? ' now' : ''}`}>

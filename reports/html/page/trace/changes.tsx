@@ -3,7 +3,7 @@
 import type { JSX } from 'preact'
 import type { ChangeText } from '../../../../traces/drawing/phrases.ts'
 import type { PropertyStrip, TraceView } from '../../document.ts'
-import { formatStepNumber } from './rows.ts'
+import { formatStepNumber, nameLane } from './rows.ts'
 
 interface Properties {
   readonly view: Pick<TraceView, 'steps' | 'messages' | 'lanes' | 'properties'>
@@ -14,7 +14,6 @@ interface Properties {
 export function Changes({ view, step }: Properties): JSX.Element {
   const taken = view.steps[step - 1]
   const violated = view.properties.filter(({ first, kind }) => first === step && kind !== 'sometimes')
-  const lane = (index: number | null): string => (index === null ? 'an unknown sender' : (view.lanes[index]?.name ?? ''))
   const about = view.messages.filter(({ sent, ended }) => step > 0 && (sent === step || ended === step))
   return (
     <section aria-label="this step" class="changes">
@@ -29,7 +28,7 @@ export function Changes({ view, step }: Properties): JSX.Element {
           <li key={name}>
             {isCall ? (
               <>
-                <bdi>{lane(from)}</bdi>
+                <bdi>{nameLane(view, from)}</bdi>
                 {' to '}
               </>
             ) : sent !== step ? (
@@ -37,7 +36,7 @@ export function Changes({ view, step }: Properties): JSX.Element {
             ) : (
               `${copyOf === null ? 'sends' : 'copies'} ${name} to `
             )}
-            <bdi>{lane(sent === step ? to : from)}</bdi> <code>{text}</code>
+            <bdi>{nameLane(view, sent === step ? to : from)}</bdi> <code>{text}</code>
           </li>
         ))}
         {taken?.changes.map((change, i) => (

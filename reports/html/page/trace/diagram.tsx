@@ -81,7 +81,7 @@ export function Diagram(properties: Properties): JSX.Element {
   // The lanes' status changes, by step.
   const changed = new Map<number, LaneWord[]>()
   for (const [lane, runs] of view.words.entries()) for (const run of runs) pushTo(changed, run.from, { lane, ...run })
-  const shifts = callShifts(view.messages, rowHeight)
+  const shifts = spreadMessages(view.messages, rowHeight)
   const reach = (lane: number, at: number): number => {
     const word = scale.hasWords && at > 0 ? changed.get(at)?.find((one) => one.lane === lane)?.word : undefined
     return word === undefined ? 6 : wordWidth(word) / 2 + 1
@@ -131,7 +131,8 @@ export function Diagram(properties: Properties): JSX.Element {
                 key={message.name}
                 message={message}
                 scale={scale}
-                y={(at) => y(at) + (shifts.get(message.name) ?? 0)}
+                y={y}
+                shift={shifts.get(message.name) ?? 0}
                 reach={reach}
                 isOwn={view.steps[message.sent - 1]?.lane === message.from}
                 step={step}
@@ -174,15 +175,18 @@ export function Diagram(properties: Properties): JSX.Element {
   )
 }
 
-/** Returns a vertical offset for each call, so that the calls of one step do not overlap. */
-function callShifts(messages: readonly TraceMessage[], rowHeight: number): ReadonlyMap<string, number> {
-  const counts = new Map<number, number>()
+/**
+ * Returns a vertical offset for each call and each message that never arrives. Both stay within the row of their step, where they would
+ * otherwise cover each other.
+ */
+function spreadMessages(messages: readonly TraceMessage[], rowHeight: number): ReadonlyMap<string, number> {
+  const offsets = new Map<number, number>()
   const shifts = new Map<string, number>()
-  for (const { name, isCall, sent } of messages) {
-    if (!isCall) continue
-    const before = counts.get(sent) ?? 0
-    counts.set(sent, before + 1)
-    shifts.set(name, Math.min(before * 7, rowHeight / 2))
+  const waiting = messages.filter(({ ended }) => ended === null)
+  for (const { name, sent } of [...messages.filter(({ isCall }) => isCall), ...waiting]) {
+    const offset = offsets.get(sent) ?? 0
+    offsets.set(sent, offset + 9)
+    shifts.set(name, Math.min(offset, rowHeight / 2))
   }
   return shifts
 }

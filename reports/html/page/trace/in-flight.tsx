@@ -3,7 +3,7 @@
 import type { JSX } from 'preact'
 import { kindOf } from '../../../../traces/drawing/literal.ts'
 import type { TraceView } from '../../document.ts'
-import { formatStepNumber } from './rows.ts'
+import { formatStepNumber, nameLane } from './rows.ts'
 
 const listedMax = 12
 
@@ -16,7 +16,6 @@ export function InFlight({
 }): JSX.Element | null {
   const waiting = messages.filter(({ isCall, sent, ended }) => !isCall && sent <= step && (ended === null || ended > step))
   if (waiting.length === 0) return null
-  const nameOf = (lane: number | null): string => (lane === null ? '' : (lanes[lane]?.name ?? ''))
   return (
     <section class="in-flight" aria-labelledby="in-flight">
       <h2 id="in-flight">
@@ -27,7 +26,7 @@ export function InFlight({
           <li key={name}>
             <bdi class="message-name">{label ?? kindOf(content)}</bdi>{' '}
             <span>
-              <bdi>{nameOf(from)}</bdi> → <bdi>{nameOf(to)}</bdi>
+              <bdi>{from !== null && nameLane({ lanes }, from)}</bdi> → <bdi>{nameLane({ lanes }, to)}</bdi>
             </span>{' '}
             <span class="faint">{sent === 0 ? 'from the start' : `since step ${formatStepNumber({ steps }, sent)}`}</span>
           </li>

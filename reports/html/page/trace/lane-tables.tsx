@@ -18,18 +18,24 @@ import type { StateRecord } from './states.ts'
 
 interface Properties {
   readonly lanes: readonly Lane[]
-  readonly initial: StateRecord
+  /** The values that are collapsed while they last, or null to show everything. */
+  readonly initial: StateRecord | null
   readonly before: StateRecord
   readonly after: StateRecord
 }
 
+/** Returns the slots that `LaneTables` shows. It skips those of networks, whose messages the diagram already shows. */
+export function listTabulatedSlots(lanes: readonly Lane[], state: StateRecord): string[] {
+  return Object.keys(state).filter((slot) => !slot.includes('.') || lanes.some(({ slots }) => slots.includes(slot)))
+}
+
 export function LaneTables({ lanes, initial, before, after }: Properties): JSX.Element {
-  const tables = laneTables(lanes, [initial, before, after])
+  const tables = laneTables(lanes, [initial ?? after, before, after])
   const owned = new Set(lanes.flatMap(({ slots }) => slots))
-  // Skip network slots, whose messages the diagram already shows.
-  const others = Object.keys(after).filter((slot) => !owned.has(slot) && !slot.includes('.'))
-  const isUnchanged = (slot: string): boolean => sameValue(after[slot], initial[slot]) && sameValue(after[slot], before[slot])
-  const isUnchangedField = (field: LaneField): boolean => isSameField(field, after, initial) && isSameField(field, after, before)
+  const others = listTabulatedSlots(lanes, after).filter((slot) => !owned.has(slot))
+  const isUnchanged = (slot: string): boolean => initial !== null && [initial, before].every((one) => sameValue(after[slot], one[slot]))
+  const isUnchangedField = (field: LaneField): boolean =>
+    initial !== null && [initial, before].every((one) => isSameField(field, after, one))
   const draw = (fieldsOf: (table: LaneTable) => readonly LaneField[], slots: readonly string[]): JSX.Element => (
     <>
       {tables.map((table) => (

@@ -47,16 +47,16 @@ export function ParticipantTables({ before, after }: Properties): JSX.Element {
 
 function Field({ was, value }: { readonly was: string; readonly value: Participant['fields'][string] }): JSX.Element {
   const isChanged = was !== formatField(value)
-  // The boxes of a list stay in line with those of other rows, so its former value follows it, and only if something was removed.
+  // The former value of a list is shown only if something was removed.
   const isGone = typeof value === 'string' ? isChanged && was !== '' : !formatField(value).startsWith(was)
   return (
     <td class={isChanged ? 'changed' : undefined}>
+      {isGone && <del>{escapeInvisible(was)}</del>}{' '}
       {[value].flat().map((text, i) => (
         <bdi key={i} class={typeof value === 'string' ? undefined : 'entry'}>
           {escapeInvisible(text)}
         </bdi>
-      ))}{' '}
-      {isGone && <del>{escapeInvisible(was)}</del>}
+      ))}
     </td>
   )
 }

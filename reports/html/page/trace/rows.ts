@@ -1,5 +1,6 @@
 /** Computes the diagram's rows: one per step, with long runs of local steps collapsed. */
-import type { DrawnStep, TraceMessage } from '../../document.ts'
+import { laneTitle } from '../../../../traces/drawing/lane-state.ts'
+import type { DrawnStep, Lane, TraceMessage } from '../../document.ts'
 
 export type Row =
   /** The initial state. */
@@ -52,6 +53,12 @@ export function rowIndex(rows: readonly Row[]): readonly number[] {
     else for (let step = row.first; step <= row.last; step++) index[step] = i
   }
   return index
+}
+
+/** Returns the title of the lane with this index, which is null for a message without a sender. */
+export function nameLane({ lanes }: { readonly lanes: readonly Lane[] }, index: number | null): string {
+  const lane = lanes[index ?? -1]
+  return lane === undefined ? 'an unknown sender' : laneTitle(lane)
 }
 
 /** Returns the number to show for the step at a position. Position 0 is the initial state. */

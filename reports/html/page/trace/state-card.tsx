@@ -1,12 +1,13 @@
 /** The panel for the selected state: lane tables, in-flight messages, the incoming step and the full state tree. */
 
 import type { JSX } from 'preact'
+import { tabulateParticipants } from '../../../../traces/drawing/participants.ts'
 import { Folded } from '../folded.tsx'
-import { Changes } from './changes.tsx'
+import { Change, Changes } from './changes.tsx'
 import { InFlight } from './in-flight.tsx'
-import { LaneTables } from './lane-tables.tsx'
+import { LaneTables, listTabulatedSlots } from './lane-tables.tsx'
 import { ParticipantTables } from './participant-tables.tsx'
-import { formatStepNumber } from './rows.ts'
+import { formatStepNumber, nameLane } from './rows.ts'
 import type { DiagramData } from './scale.ts'
 import { StateTree } from './state-tree.tsx'
 import type { StateRecord } from './states.ts'
@@ -23,18 +24,26 @@ interface Properties {
 export function StateCard({ view, states, step, compared = null, compare }: Properties): JSX.Element {
   const last = states.length - 1
   const earlier = compared ?? Math.max(0, step - 1)
-  const { source, messageSources = [] } = view.steps[step - 1] ?? {}
+  const { source, messageSources = [], downLanes = [], changes = [], brief = [] } = view.steps[step - 1] ?? {}
   const number = formatStepNumber(view, step)
   const before = states[earlier] ?? view.initial
   const after = states[step] ?? view.initial
+  const participants = { before: view.displays?.[earlier] ?? [], after: view.displays?.[step] ?? [] }
+  const hasDisplay = tabulateParticipants(participants.after, participants.before).length > 0
+  const slots = listTabulatedSlots(view.lanes, after)
+  const isTabulated = (path: string): boolean => slots.some((slot) => path.startsWith(slot) && !/^\w/.test(path.slice(slot.length)))
+  // Nothing relates the columns of a model's display to its slots, so any change may be missing from them.
+  const otherChanges = compared !== null ? [] : hasDisplay ? brief : changes.filter(({ path }) => !isTabulated(path))
   return (
     <>
       <section class="card" aria-label="state">
         <h2>
           {step === 0 ? 'Initially' : `After step ${number}`}{' '}
-          <span class="faint">
-            {(step > 0 || compared !== null) && <mark>changed</mark>} {sinceText(view, step, compared)}
-          </span>
+          {(changes.length > 0 || compared !== null) && (
+            <span class="faint">
+              <mark>changed</mark> {compared === null ? 'in this step' : `since ${stateName(view, compared)}`}
+            </span>
+          )}
         </h2>
         {source !== undefined && (
           <p class="faint source">
@@ -51,29 +60,40 @@ export function StateCard({ view, states, step, compared = null, compare }: Prop
             <bdi>{error}</bdi>
           </p>
         ))}
-        {view.displays === undefined ? (
-          <LaneTables lanes={view.lanes} initial={view.initial} before={before} after={after} />
+        {downLanes.map((lane) => (
+          <p key={lane} class="source">
+            <bdi>{nameLane(view, lane)}</bdi> is down{slots.length > 0 && ', so its state is from before it stopped'}
+          </p>
+        ))}
+        {hasDisplay ? (
+          <ParticipantTables {...participants} />
         ) : (
-          <ParticipantTables before={view.displays[earlier] ?? []} after={view.displays[step] ?? []} />
+          <LaneTables lanes={view.lanes} initial={step === 0 ? null : view.initial} before={before} after={after} />
+        )}
+        {otherChanges.length > 0 && (
+          <ul class="slots" aria-label="changes">
+            {otherChanges.map((change, i) => (
+              <li key={i} class="changed">
+                <Change change={change} />
+              </li>
+            ))}
+          </ul>
         )}
         {step > 0 && (
           <Folded summary={`Step ${number} in full`}>
             <Changes view={view} step={step} />
           </Folded>
         )}
-        <Folded summary="Full state">
-          {compare !== undefined && <Compare view={view} step={step} last={last} compared={compared} compare={compare} />}
-          <StateTree before={before} after={after} />
-        </Folded>
+        {Object.keys(after).length > 0 && (
+          <Folded summary="Full state">
+            {compare !== undefined && <Compare view={view} step={step} last={last} compared={compared} compare={compare} />}
+            <StateTree before={before} after={after} />
+          </Folded>
+        )}
       </section>
       <InFlight view={view} step={step} />
     </>
   )
-}
-
-function sinceText(view: DiagramData, step: number, compared: number | null): string {
-  if (compared !== null) return `since ${stateName(view, compared)}`
-  return step === 0 ? '' : 'in this step'
 }
 
 export function stateName(view: Pick<DiagramData, 'steps'>, step: number): string {

@@ -4,6 +4,7 @@ import type { DrawnStep, PropertyStrip } from '../../document.ts'
 import { Folded } from '../folded.tsx'
 import { kindName } from '../kinds.ts'
 import { formatStepNumber } from './rows.ts'
+import { findStateAt } from './scrubber.tsx'
 import { stripRuns } from './strip-runs.ts'
 
 interface Properties {
@@ -74,10 +75,7 @@ function Strip({ strip, steps = [], step, onStep }: Omit<Properties, 'strips'> &
         viewBox={`0 0 ${states} 10`}
         preserveAspectRatio="none"
         aria-hidden="true"
-        onClick={(event) => {
-          const box = event.currentTarget.getBoundingClientRect()
-          onStep(Math.min(states - 1, Math.max(0, Math.floor(((event.clientX - box.left) / box.width) * states))))
-        }}
+        onClick={(event) => onStep(findStateAt(event, states))}
       >
         {stripRuns(holds).map((run) => {
           const tone = toneOf(run.holds, isWitness)

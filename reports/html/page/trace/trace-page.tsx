@@ -59,7 +59,7 @@ export function TracePage({ view, header }: Properties): JSX.Element {
           onClick={() => firstViolation !== null && toStep(firstViolation)}
           title="v"
         >
-          {comparison === undefined ? 'first violation' : 'first difference'}
+          {comparison === undefined || header.tone === 'bad' ? 'first violation' : 'first difference'}
         </button>
       </div>
       <div class="side-by-side">
