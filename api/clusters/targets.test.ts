@@ -30,7 +30,7 @@ it('does not take a handwritten target with a member named start for a cluster',
 describe('a counterexample', () => {
   it('is reproduced on nodes with the bug, whose timer takes a minute', async () => {
     const run = await replayOnTarget(oldModel, lateAck, describeMirror('old'))
-    expect(run).toMatchObject({ verdict: 'reproduced', reason: 'durable is violated, and every observation matches the counterexample' })
+    expect(run).toMatchObject({ verdict: 'reproduced', reason: 'durable is violated, as in the counterexample' })
     expect(run).not.toHaveProperty('warnings')
   })
 

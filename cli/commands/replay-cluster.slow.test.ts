@@ -47,6 +47,9 @@ describe('replay of a Raft trace on the options of checkCluster', () => {
     const html = inFolder('report.html')
     const { status, stdout } = await runCli(['replay', trace, '--on', forgetful, '--html', html])
     expect([status, stdout]).toEqual([1, expect.stringMatching(/crashes[\s\S]*✗ reproduced: electionSafety is violated/)])
+    const requirement = 'requires: at most one node ever leads in a given term'
+    expect(stdout).toContain(`electionSafety ${requirement}\ndebug: `)
+    expect(readFileSync(html, 'utf8')).toContain(requirement)
     expect(readFileSync(html, 'utf8')).toContain('preVoteResult')
     const replay = /--replay (\S+)/.exec(stdout)?.[1] as string
     const brief = inFolder('brief.mjs')

@@ -6,7 +6,7 @@ import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { checkRaces, controlled } from '../../api/races.ts'
 import { raceOf } from '../../races/testing/outcomes.ts'
-import { accessibilityViolations, browserProgram, browserRemedy, openHtml, startBrowser } from './testing/browser.ts'
+import { accessibilityViolations, browserProgram, browserRemedy, copyWith, openHtml, startBrowser, tabTo } from './testing/browser.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'race-page-'))
 const html = join(folder, 'race.html')
@@ -38,7 +38,7 @@ describe.skipIf(browserProgram === null)(`the report of a race${browserProgram =
     const { message } = await raceOf(search)
     const { page, errors } = await openHtml(browser, readFileSync(html, 'utf8'))
     const listNumbers = async (rows = 'tbody tr') => (await page.locator(`${rows} th:visible`).allInnerTexts()).map(Number.parseFloat)
-    return { page, errors, listNumbers, printedNumbers: message.match(/^ +\d+ {2}/gm)?.map(Number) }
+    return { page, errors, message, listNumbers, printedNumbers: message.match(/^ +\d+ {2}/gm)?.map(Number) }
   }
 
   it('shows the cause, the difference and 20 steps on one screen', async () => {
@@ -54,18 +54,48 @@ describe.skipIf(browserProgram === null)(`the report of a race${browserProgram =
   it('opens a long schedule with the steps of the message, and shows the rest on request', async () => {
     const { page, listNumbers, printedNumbers } = await openReport(checkRaces(createSales(14)))
     expect(await listNumbers()).toEqual(printedNumbers)
-    await page.getByLabel('Show all 32 steps').check()
+    await page.getByText('Show all 32 steps').click()
     await expect.poll(listNumbers).toHaveLength(32)
+    await page.keyboard.press('Space')
+    await expect.poll(listNumbers).toEqual(printedNumbers)
+  })
+
+  it('unfolds the other serial orders and copies the option that repeats the run', async () => {
+    const { page, message } = await openReport(checkRaces(createSales(0)))
+    await tabTo(page.getByText('Compare with the other serial orders'))
+    await page.keyboard.press('Enter')
+    await expect.poll(() => page.locator('.race details').innerText()).toContain('bob, then ann')
+    expect(await copyWith(page.getByRole('button', { name: 'copy the command' }))).toBe(/replay: '\w+'/.exec(message)?.[0])
+  })
+
+  it('unfolds the steps before the clients start', async () => {
+    const wait = controlled(async () => {}, 'wait')
+    const setup = () => ({ isOpen: false, count: 0 })
+    type Counter = ReturnType<typeof setup>
+    const open = async (counter: Counter): Promise<void> => {
+      await wait()
+      counter.isOpen = true
+    }
+    const add = async (counter: Counter): Promise<void> => {
+      const { isOpen, count } = counter
+      await wait()
+      if (isOpen) counter.count = count + 1
+    }
+    const { page } = await openReport(checkRaces({ setup, operations: { open, add }, observe: ({ count }) => count, html }))
+    await page.getByText('Steps before the clients start').click()
+    await expect.poll(() => page.locator('details .race-operation:visible').allInnerTexts()).toContain('open()')
   })
 
   it('expands a long operation as text, within the width of a phone', async () => {
     const name = '<img/src=x>'.repeat(20)
     const { page } = await openReport(checkRaces(createSales(1, name)))
-    await page.setViewportSize({ width: 390, height: 844 })
+    await page.setViewportSize({ width: 360, height: 740 })
     expect(await page.locator('table').innerText()).not.toContain(name)
     await page.getByRole('button', { name: 'more' }).first().click()
     await expect.poll(() => page.locator('table').innerText()).toContain(name)
-    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390)
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(360)
+    await page.keyboard.press('Enter')
+    await expect.poll(() => page.locator('table').innerText()).not.toContain(name)
   })
 
   it('shows every line of a failed assertion', async () => {

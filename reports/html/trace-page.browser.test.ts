@@ -1,6 +1,6 @@
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { check, defineModel, type Model } from '../../checker/index.ts'
+import { check, defineModel, type Model, type Violation } from '../../checker/index.ts'
 import { chubby, dynamo, peterson, raft } from '../../models/index.ts'
 import { replay } from '../../traces/document/replay.ts'
 import type { ReportDocument, TraceView } from './document.ts'
@@ -10,16 +10,20 @@ import {
   blockHistoryApi,
   browserProgram,
   browserRemedy,
+  copyWith,
   downloadFrom,
+  locatePoint,
   type OpenPage,
   openHtml,
+  phone,
   startBrowser,
+  tabTo,
 } from './testing/browser.ts'
 import { hostile, syntheticTrace } from './testing/synthetic.ts'
 import { traceReport } from './trace-report.ts'
 
-function reportOf(model: Model, bug: string): ReportDocument {
-  const [violation] = check(model, { bugs: [bug] }).violations
+function reportOf(model: Model, bug: string | null, constants = {}): ReportDocument {
+  const [violation] = check(model, { bugs: bug === null ? [] : [bug], constants }).violations
   if (violation === undefined) throw new Error('the bug is not found')
   return traceReport(replay(model, violation.trace))
 }
@@ -116,7 +120,7 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
         await page.getByRole('button', { name, exact: true }).click()
         await expect.poll(() => step(page)).toBe(`${expected} of ${last}`)
       }
-      await page.getByRole('slider', { name: 'step' }).focus()
+      await tabTo(page.getByRole('slider', { name: 'step' }))
       await page.keyboard.press('ArrowLeft')
       await expect.poll(() => step(page)).toBe(`${last - 1} of ${last}`)
       await page.locator('.row').nth(4).click()
@@ -125,6 +129,129 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
       await page.locator('.strips summary').click()
       await page.getByRole('button', { name: /violated after step/ }).click()
       await expect.poll(() => step(page)).toBe(`${last} of ${last}`)
+      await page.mouse.click(...(await locatePoint(page.locator('.strip-line').first(), 2.5 / (last + 1))))
+      await expect.poll(() => step(page)).toBe(`2 of ${last}`)
+    })
+  })
+
+  it('follows a click and a drag on the step bar, and then still takes every key', async () => {
+    await opened(reportOf(raft, 'vote-not-persisted'), async (page) => {
+      const locateCell = (i: number) => locatePoint(page.locator('.cell').nth(i))
+      for (let i = 0; i <= 7; i++) {
+        await page.mouse.click(...(await locateCell(i)))
+        await expect.poll(() => step(page)).toBe(`${i} of 7`)
+      }
+      await page.mouse.down()
+      await page.mouse.move(0, 500, { steps: 4 })
+      await expect.poll(() => step(page)).toBe('0 of 7')
+      await page.mouse.move(...(await locateCell(3)), { steps: 4 })
+      await page.mouse.up()
+      await page.mouse.click(...(await locateCell(6)), { button: 'right' })
+      expect(await page.getByRole('slider').getAttribute('aria-valuenow')).toBe('3')
+      for (const [key, at] of Object.entries({
+        j: 4,
+        ArrowDown: 5,
+        ArrowRight: 6,
+        k: 5,
+        ArrowUp: 4,
+        ArrowLeft: 3,
+        v: 7,
+        Home: 0,
+        End: 7,
+      })) {
+        await page.keyboard.press(key)
+        await expect.poll(() => step(page), { message: key }).toBe(`${at} of 7`)
+      }
+    })
+  })
+
+  it('follows a tap and a swipe on the step bar of a phone', async () => {
+    const { page } = await openHtml(browser, reportHtml(syntheticTrace(99)), '', phone)
+    const locateState = (i: number) => locatePoint(page.getByRole('slider'), (i + 0.5) / 100)
+    await page.touchscreen.tap(...(await locateState(20)))
+    await expect.poll(() => step(page)).toBe('20 of 99')
+    // Playwright can only tap, so the swipe goes to the browser's own input queue.
+    const input = await page.context().newCDPSession(page)
+    for (const state of [20, 40, 70]) {
+      const [x, y] = await locateState(state)
+      await input.send('Input.dispatchTouchEvent', { type: state === 20 ? 'touchStart' : 'touchMove', touchPoints: [{ x, y }] })
+    }
+    await input.send('Input.dispatchTouchEvent', { type: 'touchEnd', touchPoints: [] })
+    await expect.poll(() => step(page)).toBe('70 of 99')
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(360)
+  })
+
+  it('switches tabs by click and by key, and returns from a link to a step with Back', async () => {
+    await opened(reportOf(dynamo, null, { reads: 2 }), async (page) => {
+      const selected = () => page.getByRole('tab', { selected: true }).textContent()
+      await page.getByRole('tab', { name: 'History' }).click()
+      await page.keyboard.press('ArrowLeft')
+      await expect.poll(selected).toBe('Trace')
+      for (const key of ['Home', 'j']) await page.keyboard.press(key)
+      await expect.poll(() => step(page)).toMatch(/^1 of /)
+      await page.keyboard.press('ArrowRight')
+      await page
+        .getByRole('button', { name: /step \d+/ })
+        .first()
+        .click()
+      await expect.poll(selected).toBe('Trace')
+      await page.keyboard.press('j')
+      await page.goBack()
+      await expect.poll(selected).toBe('History')
+      await page.goForward()
+      await expect.poll(selected).toBe('Trace')
+    })
+  })
+
+  it('copies a command and unfolds the constants', async () => {
+    const [{ trace }] = check(raft, { bugs: ['vote-not-persisted'] }).violations as [Violation]
+    await opened(traceReport(replay(raft, trace), { command: hostile }), async (page) => {
+      expect(await copyWith(page.getByRole('button', { name: /^copy the command/ }))).toBe(hostile)
+      await tabTo(page.getByText('Constants and statistics'))
+      await page.keyboard.press('Enter')
+      await expect.poll(() => page.locator('footer').innerText()).toMatch(/servers\s*3/)
+    })
+  })
+
+  it("shows a change outside the columns of a model's display, and each old value before the new one", async () => {
+    await opened(reportOf(raft, 'vote-not-persisted'), async (page) => {
+      await page.locator('.row').nth(4).click()
+      await expect.poll(() => page.getByRole('list', { name: 'changes' }).innerText()).toContain('votedFor: 0 → null')
+      await page.keyboard.press('k')
+      await expect.poll(() => page.locator('.participants .changed').allInnerTexts()).toEqual(['candidate leader'])
+    })
+  })
+
+  it('shows the whole initial state, later folds what has not changed, and expands local steps', async () => {
+    const seats = defineModel({
+      name: 'seats',
+      about: '',
+      bugs: { unchecked: 'A booking ignores the number of seats' },
+      state: () => ({ free: 5, price: 9 }),
+      actions: (on) => ({ book: on.action({ then: (s) => s.free-- }) }),
+      properties: (on) => ({ enough: on.always((s) => s.free >= 0) }),
+    })
+    await opened(
+      reportOf(seats, 'unchecked'),
+      async (page) => {
+        const listValues = () => page.locator('.slots li:visible').allInnerTexts()
+        await expect.poll(listValues).toEqual(['free 5', 'price 9'])
+        expect(await page.locator('h1 bdi').innerText()).toBe('enough is violated')
+        await page.getByText('6 local steps: expand').click()
+        await page.locator('.row').nth(1).click()
+        await expect.poll(listValues).toEqual(['free 5 4'])
+        await page.getByText('1 more, at its initial value').click()
+        await expect.poll(listValues).toEqual(['free 5 4', 'price 9'])
+      },
+      '#step=0',
+    )
+  })
+
+  it('keeps messages in flight apart from each other and from a call in the same step', async () => {
+    await opened(reportOf(dynamo, null, { reads: 2 }), async (page) => {
+      const [, call] = await locatePoint(page.locator('.message.delivered path').first().locator('xpath=..'))
+      const ends = await Promise.all((await page.locator('.waiting-end').all()).map((end) => locatePoint(end)))
+      expect(ends.map(([, y]) => Math.round(y - call))).toEqual([9, 18])
     })
   })
 
@@ -146,7 +273,11 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
         await expect.poll(() => page.locator('.tree ins').first().textContent()).not.toBe('')
         const folded = page.locator('.tree > li:not(.changed) > .fold').first()
         await expect.poll(() => folded.getAttribute('aria-expanded')).toBe('false')
-        await folded.focus()
+        await folded.click()
+        await expect.poll(() => folded.getAttribute('aria-expanded')).toBe('true')
+        for (const key of ['Enter', 'ArrowDown', 'ArrowUp']) await page.keyboard.press(key)
+        await expect.poll(() => folded.getAttribute('aria-expanded')).toBe('false')
+        expect(await step(page)).toMatch(/^1 of /)
         await page.keyboard.press('Enter')
         await expect.poll(() => folded.getAttribute('aria-expanded')).toBe('true')
         await page
@@ -159,7 +290,8 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
         await page.getByRole('button', { name: /^stop watching/ }).click()
         await expect.poll(() => page.getByRole('list', { name: 'watched' }).count()).toBe(0)
         const changed = await page.locator('.tree .changed').count()
-        await page.getByRole('combobox').selectOption('0')
+        await tabTo(page.getByRole('combobox'))
+        await page.keyboard.press('ArrowDown')
         await expect.poll(() => page.url()).toContain('with=0')
         await expect.poll(() => page.locator('.tree .changed').count()).toBeGreaterThan(changed)
       },

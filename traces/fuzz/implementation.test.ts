@@ -209,7 +209,7 @@ describe('replay on an implementation', () => {
   }
 
   it('reproduces a counterexample if the implementation has the bug, and is prevented otherwise', async () => {
-    expect(await taken(true, ({ inside }) => inside)).toEqual(['reproduced', 'alone is violated, and every observation matches the counterexample'])
+    expect(await taken(true, ({ inside }) => inside)).toEqual(['reproduced', 'alone is violated, as in the counterexample'])
     expect(await taken(false, ({ inside }) => inside)).toEqual([
       'prevented',
       'enter(1): observed state [true, false], but the model predicts state [true, true]',

@@ -12,7 +12,7 @@ import type { HistoryFinding } from '../replay/scenario.ts'
 export function assessMatchingRun({ loop, bugs, property }: TraceDocument, isShown: boolean, remedy: string): HistoryFinding {
   const open = (text: string): HistoryFinding => ({ violated: false, isOpen: true, text: `every step matched the model, but ${text}` })
   if (loop !== undefined) return open('a finite run cannot confirm that the loop repeats forever')
-  if (isShown) return { violated: true, text: `${property} is violated, and every observation matches the counterexample` }
+  if (isShown) return { violated: true, text: `${property} is violated, as in the counterexample` }
   if (bugs.length === 0) return open(`${property} depends on variables that were not compared; ${remedy}`)
   return open(`the observations would be the same without ${bugs.join(' and ')}; ${remedy}`)
 }

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import axe from 'axe-core'
-import { type Browser, chromium, type Locator, type Page } from 'playwright-core'
+import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from 'playwright-core'
 import { onTestFinished } from 'vitest'
 import { saveScreenshot } from './screenshots.ts'
 
@@ -17,6 +17,8 @@ export const browserRemedy = "install Debian's package chromium"
 
 /** Playwright's default of 30 seconds is too short on a busy machine. */
 export const pageTimeoutMs = 300_000
+
+export const phone: BrowserContextOptions = { viewport: { width: 360, height: 740 }, hasTouch: true, isMobile: true }
 
 export interface OpenPage {
   readonly page: Page
@@ -35,8 +37,8 @@ export function startBrowser(): Promise<Browser> {
 }
 
 /** Opens HTML from a temporary file, offline. The page is closed when the test ends, after an optional screenshot. */
-export function openHtml(browser: Browser, html: string, hash = ''): Promise<OpenPage> {
-  return openFile(browser, 'report.html', html, hash)
+export function openHtml(browser: Browser, html: string, hash = '', device: BrowserContextOptions = {}): Promise<OpenPage> {
+  return openFile(browser, 'report.html', html, hash, device)
 }
 
 /** Like `openHtml`, for a standalone SVG. */
@@ -44,11 +46,17 @@ export function openSvg(browser: Browser, svg: string): Promise<OpenPage> {
   return openFile(browser, 'picture.svg', svg, '')
 }
 
-async function openFile(browser: Browser, name: string, content: string, hash: string): Promise<OpenPage> {
+async function openFile(
+  browser: Browser,
+  name: string,
+  content: string,
+  hash: string,
+  device: BrowserContextOptions = {},
+): Promise<OpenPage> {
   const folder = await mkdtemp(join(tmpdir(), 'counterpoint-page-'))
   const file = join(folder, name)
   await writeFile(file, content)
-  const context = await browser.newContext({ offline: true, viewport: { width: 1280, height: 900 }, acceptDownloads: true })
+  const context = await browser.newContext({ offline: true, viewport: { width: 1280, height: 900 }, acceptDownloads: true, ...device })
   context.setDefaultTimeout(pageTimeoutMs)
   const page = await context.newPage()
   const requests: string[] = []
@@ -77,6 +85,32 @@ async function openFile(browser: Browser, name: string, content: string, hash: s
 export async function downloadFrom(page: Page, button: Locator): Promise<Buffer> {
   const [download] = await Promise.all([page.waitForEvent('download'), button.click()])
   return readFileSync(await download.path())
+}
+
+/** Presses Tab until an element has the focus. */
+export async function tabTo(target: Locator): Promise<void> {
+  for (let presses = 0; presses < 200; presses++) {
+    if (await target.evaluate((element) => element.matches(':focus'))) return
+    await target.page().keyboard.press('Tab')
+  }
+  throw new Error(`Tab does not reach ${target}`)
+}
+
+/** Returns the point in the viewport at a fraction of an element's width, halfway down. */
+export async function locatePoint(target: Locator, fraction = 0.5): Promise<[x: number, y: number]> {
+  await target.scrollIntoViewIfNeeded()
+  const box = await target.boundingBox()
+  if (box === null) throw new Error(`${target} is not visible`)
+  return [box.x + fraction * box.width, box.y + box.height / 2]
+}
+
+/** Clicks a button and returns the text that it copies. */
+export async function copyWith(button: Locator): Promise<string> {
+  const page = button.page()
+  await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
+  await button.click()
+  await button.getByText('copied').waitFor()
+  return page.evaluate('navigator.clipboard.readText()')
 }
 
 /** Returns axe's serious and critical accessibility violations, as `rule: elements`. */

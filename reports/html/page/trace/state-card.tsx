@@ -1,6 +1,7 @@
 /** The panel for the selected state: lane tables, in-flight messages, the incoming step and the full state tree. */
 
 import type { JSX } from 'preact'
+import { clip } from '../../../../core/text/characters.ts'
 import { tabulateParticipants } from '../../../../traces/drawing/participants.ts'
 import { Folded } from '../folded.tsx'
 import { Change, Changes } from './changes.tsx'
@@ -20,6 +21,9 @@ interface Properties {
   readonly compared?: number | null
   readonly compare?: (step: number | null) => void
 }
+
+/** The most characters of a changed value outside the tables. The step's section has the rest. */
+const maxValueLength = 70
 
 export function StateCard({ view, states, step, compared = null, compare }: Properties): JSX.Element {
   const last = states.length - 1
@@ -72,9 +76,9 @@ export function StateCard({ view, states, step, compared = null, compare }: Prop
         )}
         {otherChanges.length > 0 && (
           <ul class="slots" aria-label="changes">
-            {otherChanges.map((change, i) => (
+            {otherChanges.map(({ path, before: was, after: is }, i) => (
               <li key={i} class="changed">
-                <Change change={change} />
+                <Change change={{ path, before: was && clip(was, maxValueLength), after: is && clip(is, maxValueLength) }} />
               </li>
             ))}
           </ul>
