@@ -289,8 +289,8 @@ it('the guide to replicated services finds a bug in each, and passes after their
   for (const [file, bug] of Object.entries(bugs)) project.save(file, readSource(file).replaceAll(', bug) {', `, bug = '${bug}') {`))
   expect(project.runSection('A quorum store', 1, 1)).toContain(project.readBlock('A quorum store', 2).trim())
   expect(project.runSection('Siblings', 1)).toContain('reproduced: eventual is violated\n')
-  expect(project.runSection('A replicated store', 1, 1)).toContain('✗ reproduced: eventual')
-  expect(project.runSection('A lease service', 1, 1)).toContain('✗ reproduced: exclusive')
+  expect(project.runSection('A replicated store', 1, 1)).toMatch(/✗ reproduced: eventual.*\n {2}eventual requires: /s)
+  expect(project.runSection('A lease service', 1, 1)).toMatch(/✗ reproduced: exclusive.*\n {2}exclusive requires: /s)
   expect(project.runTests(1, 'known-bugs.test.mjs')).toContain('fail 3')
 
   for (const file of Object.keys(bugs)) project.save(file, readSource(file))

@@ -86,6 +86,8 @@ describe.skipIf(missing !== null)(`counterpoint replay --on postgres${missing ==
          8  T2: commit        ok     ok
 
       ✗ reproduced: serializable violated: lost-update, G2-item (? s)
+        isolated requires: the committed transactions satisfy the isolation level
+        serializable
       client history: FOLDER/history.edn
       "
     `)
