@@ -59,7 +59,7 @@ export const pictures: readonly Picture[] = [
     title: 'Write skew on PostgreSQL',
     about:
       'Each of two transactions reads what the other writes. Under repeatable read, PostgreSQL commits both, as the model does, although no serial order explains what the clients saw.',
-    alt: "A table of eight steps that compares the model's prediction with PostgreSQL's response; they match in every row. The heading reads: reproduced, serializable violated, write skew.",
+    alt: "A table of eight steps that compares the model's prediction with PostgreSQL's response; they match in every row. The heading reads: serializable violated, write skew.",
     commands: [skewTrace, ['replay', 'write-skew.json', '--on', 'postgres', '--level', 'repeatable read', '--html', 'write-skew.html']],
     report: 'write-skew.html',
     hash: '#view=0',

@@ -17,7 +17,7 @@ export function nodesView({ drawn, comparisons }: ClusterComparison, verdict: Re
     sentence: 'the nodes match the model',
     holds,
     first,
-    message: first === null ? '' : drawn.trace.message,
+    message: first === null ? '' : 'the nodes differ from the model',
   }
   return { ...view, properties: [strip] }
 }

@@ -86,7 +86,7 @@ describe.skipIf(browserProgram === null)(`the view of a replay${browserProgram =
     const nodes = { ...(views[1] as TraceView), properties: [strip], comparisons }
     const { page, errors, close } = await openHtml(browser, reportHtml({ header, views: [nodes, ...views] }))
     await expect.poll(() => page.locator('.comparison h2').innerText()).toBe('After step 3 of the model first difference')
-    expect(await page.locator('.comparison .differs').innerText()).toContain('≠ 2')
+    expect(await page.locator('.comparison .differs').innerText()).toContain('2 (differs)')
     expect(await page.locator('.comparison p > code').allTextContents()).toEqual(request)
     expect(
       await page

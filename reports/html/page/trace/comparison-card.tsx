@@ -45,8 +45,7 @@ export function ComparisonCard({ comparison }: { readonly comparison: StepCompar
                   <bdi>{model}</bdi>
                 </td>
                 <td data-column="nodes">
-                  {differs && <strong>≠ </strong>}
-                  <bdi>{real}</bdi>
+                  <bdi>{real}</bdi> {differs && <strong>(differs)</strong>}
                 </td>
               </tr>
             ))}
