@@ -31,7 +31,10 @@ export function drawClusterComparison(
   model: Drawable,
 ): ClusterComparison | null {
   if (steps.length === 0) return null
-  const { property, sentence = '' } = (otherProperty !== undefined && simulator.violation) || { property: model.trace.property, sentence: model.sentence }
+  const { property, sentence = '' } = (otherProperty !== undefined && simulator.violation) || {
+    property: model.trace.property,
+    sentence: model.sentence,
+  }
   const drawn = drawClusterLog(simulator, maxDrawnSteps.html, { property, sentence, message: reason })
   const compared = steps.map(compareStep)
   const findComparison = (serial: number): StepComparison =>
