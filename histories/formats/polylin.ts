@@ -47,7 +47,7 @@ export function* polylinEvents(
   // The sort is stable, so remaining ties keep the order of the file.
   edges.sort((a, b) => (a.time < b.time ? -1 : a.time > b.time ? 1 : a.phase - b.phase))
   const busy: boolean[] = []
-  for (const { interval, type } of edges) {
+  for (const { interval, type, time } of edges) {
     if (type === 'invoke') {
       const free = busy.indexOf(false)
       interval.lane = free < 0 ? busy.length : free
@@ -58,6 +58,7 @@ export function* polylinEvents(
     event.type = type
     event.f = interval.f
     event.value = type === 'invoke' ? interval.input : interval.output
+    if (notes.context.keepsSources) event.source = { time: String(time) }
     yield event
   }
 }

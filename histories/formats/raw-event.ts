@@ -26,6 +26,19 @@ export interface RawEvent {
   others: Map<string, Value> | undefined
   readonly line: number
   readonly column: number
+  /** The parts of the event's source that the other fields do not give. Readers need to set it only if `ReadContext.keepsSources`. */
+  source?: Partial<EventSource>
+}
+
+/** Where an event is in its file. */
+export interface EventSource {
+  readonly file?: string | undefined
+  readonly line: number
+  readonly column: number | undefined
+  /** The time as the file writes it. */
+  readonly time: string | undefined
+  /** Whether the unit of the time is known. Otherwise it is only assumed to be nanoseconds. */
+  readonly hasUnit: boolean
 }
 
 export interface MisnamedField {

@@ -44,6 +44,8 @@ export interface ReadContext {
   readonly usesField?: (name: string, f?: string) => boolean
   /** Whether the puts of the chosen specification name the version that they expect; undefined if none was chosen. */
   readonly hasVersions?: boolean | undefined
+  /** Whether each event gets its `source`; see event-sources.ts. */
+  readonly keepsSources?: boolean
 }
 
 /** The most notes to keep, which bounds memory if every event has new field names. */

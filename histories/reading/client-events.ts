@@ -7,7 +7,7 @@ import type { Completion, HistoryError, HistoryEvent, Value } from '../../proper
 import { type CallSummary, mayBeAnswer } from '../../properties/review/calls.ts'
 import { formatMapOption } from '../formats/field-map.ts'
 import type { Field } from '../formats/field-names.ts'
-import type { RawEvent } from '../formats/raw-event.ts'
+import type { EventSource, RawEvent } from '../formats/raw-event.ts'
 import { missingKeyRemedy } from '../formats/read-notes.ts'
 import { quoted, type TextSource } from '../formats/syntax/text-source.ts'
 import { type HistoryClock, parseTimestamp } from '../formats/time-unit.ts'
@@ -55,6 +55,8 @@ export interface ClientEventOptions {
   readonly offsetNs: number
   /** Whether a process that continues after an `info` gets a new ID. Otherwise that is an error. */
   readonly renumber: boolean
+  /** Whether each event gets its `source`. */
+  readonly keepsSources: boolean
   readonly mended: HistoryRepairs
   readonly outcomes: CompletionOutcomes
 }
@@ -117,7 +119,11 @@ export class ClientEvents {
       event.time = time
     }
     this.order.add(raw, time)
-    return event
+    return this.#options.keepsSources ? Object.assign(event, { source: this.#locate(raw) }) : event
+  }
+
+  #locate({ line, column, time = null, source }: RawEvent): EventSource {
+    return { file: this.#source.file, line, column, time: time === null ? undefined : String(time), hasUnit: false, ...source }
   }
 
   #acceptInvocation(raw: RawEvent, process: number | string, client: ClientState | undefined): Mutable<HistoryEvent<Value>> {

@@ -27,6 +27,9 @@ export class CompletionEvidence {
   }
 }
 
+/** The source of an inserted invocation, whose time the file does not give. */
+const withoutTime = { time: undefined }
+
 /**
  * Inserts an invocation before each completion of a client.
  * @throws HistoryError if the events contain a real invocation, since the others are then missing
@@ -47,7 +50,7 @@ export function* addInvocations(
       // Without `f`, a transaction is recognized by its steps.
       const named = f === undefined && Array.isArray(value) ? { value } : {}
       const before = typeof index === 'number' ? { index: index - 0.5 } : {}
-      yield { ...rawEvent(line, column), ...named, ...before, process, clientProcess, type: 'invoke', f, time, key }
+      yield { ...rawEvent(line, column), ...named, ...before, process, clientProcess, type: 'invoke', f, time, key, source: withoutTime }
       mended.calls++
       if (process === undefined || process === null) mended.areOfOneClient = true
     }

@@ -75,13 +75,13 @@ export function readTransactionsWith(
   path: string,
   options: ReadTransactionsOptions,
   notes: ReadNotes,
-): { readonly open: HistoryFiles; readonly read: ReadTransactions } {
+): { readonly open: HistoryFiles; readonly read: ReadTransactions; readonly isStreamed: boolean } {
   const file = historyName(path, options)
   const attempt = (streams: boolean): ReturnType<typeof readTransactionsWith> & { readonly isExact: boolean } => {
     const open = openHistoryFiles(path, options, streams, notes, false)
     const read = buildTransactionTable(open, options, file, streams ? null : open.ties)
     const isExact = !open.ties.hasOpenTies && !open.found().needsIndexOrder
-    return { open, read: { ...read, warnings: describeUnusedReadOptions(open, options) }, isExact }
+    return { open, read: { ...read, warnings: describeUnusedReadOptions(open, options) }, isStreamed: streams, isExact }
   }
   try {
     const streamed = options.merge?.length ? null : attempt(true)

@@ -309,6 +309,7 @@ function buildReader(source: TextSource, options: ReadOptions, shared: SharedRea
     offsetNs: shared.offsetNs ?? 0,
     // An alternative meaning may turn a completion into an info, after which its process continues.
     renumber: options.renumber === true || notes.context.alternatives !== undefined,
+    keepsSources: notes.context.keepsSources === true,
     mended,
     outcomes: new CompletionOutcomes(source, notes, {
       isSaved,

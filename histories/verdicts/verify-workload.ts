@@ -20,6 +20,7 @@ import { ReadNotes } from '../formats/read-notes.ts'
 import { suggestTransferMapping } from '../formats/rows/argument-members.ts'
 import type { SkippedLines } from '../formats/syntax/text-source.ts'
 import { withErrorLocation } from '../reading/error-location.ts'
+import { createLocator, type EventLocator } from '../reading/event-sources.ts'
 import {
   describeUnusedOptions,
   describeUnusedReadOptions,
@@ -69,6 +70,11 @@ export interface WorkloadVerdict extends MergedCaveats {
   readonly options: Pick<VerifyWorkloadOptions, 'initial' | 'negativeBalances' | 'nil'>
   /** How the columns of a table were read, including those that were recognized by name. */
   readonly map?: FieldMap
+  /**
+   * Reads the events again, with their lines.
+   * @hidden
+   */
+  readonly locate?: EventLocator
   readonly decision: WorkloadDecision
   readonly seconds: number
 }
@@ -153,6 +159,7 @@ function checkWorkload(path: string, options: VerifyWorkloadOptions, notes: Read
     setAside: open.setAside,
     mended: open.mended,
     history,
+    locate: createLocator(path, options, false, notes.context),
     options: {
       ...(initial === undefined ? {} : { initial }),
       ...(negativeBalances === undefined ? {} : { negativeBalances }),

@@ -14,6 +14,8 @@ import { isBlank, type RowIndex, type RowTable } from './row-table.ts'
 /** A row with its times and outcome. */
 export interface RowOperation extends RowCall, ExactInterval {
   readonly type: Completion
+  /** The row of a transaction's last statement. */
+  readonly lastRow?: RowIndex
   /** The fields that `CompletionOutcomes` still has to interpret. */
   readonly fields: readonly (readonly [name: string, value: Value])[]
 }
@@ -224,5 +226,5 @@ function joinStatements(statements: readonly RowOperation[], unchanged: Readonly
       return [name, key, name !== 'r' ? input : hasResults && !reportsMissing(step) ? output : null]
     })
   const end = last.end ?? last.start
-  return { ...first, f: 'txn', key: undefined, input: listSteps(false), output: listSteps(true), end, type, fields: [] }
+  return { ...first, f: 'txn', key: undefined, input: listSteps(false), output: listSteps(true), end, lastRow: last.row, type, fields: [] }
 }

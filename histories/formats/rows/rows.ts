@@ -73,6 +73,13 @@ interface RowContext {
   readonly timeUnit: TimeUnit | undefined
 }
 
+/** Adds the position of a row and the text of one of its times to an event, if the consumer wants them. */
+function withSource(event: RawEvent, { table, notes }: RowContext, row: RowIndex, path: string | undefined, hasUnit: boolean): RawEvent {
+  if (!notes.context.keepsSources) return event
+  const time = table.isFilled(row, path) ? String(table.read(row, path)).trim() : undefined
+  return { ...event, source: { line: table.lineOf(row), column: table.columnOf(row), time, hasUnit } }
+}
+
 function createEvent({ table, layout }: RowContext, { row, f, key }: RowCall, others?: Map<string, Value>): RawEvent {
   const event = rawEvent(table.lineOf(row), table.columnOf(row))
   event.f = f
@@ -154,6 +161,7 @@ function* emitEvents(
   hasUnit: boolean,
 ): Generator<RawEvent, void, undefined> {
   const file = basename(context.table.source.file)
+  const { paths } = context.layout
   const lanes = new ProcessLanes()
   const pending = new Map<number, { readonly operation: RowOperation; readonly process: number | string }>()
   for (const step of order) {
@@ -166,14 +174,16 @@ function* emitEvents(
       const busyUntil = type === 'info' ? null : (end ?? start) + (end === start && unsortedClients.has(client) ? 1n : 0n)
       const caller: Caller = isBlank(client) ? { process: `${file}#${row + 1}` } : lanes.assign(client, start, busyUntil)
       pending.set(index, { operation, process: caller.process })
-      yield Object.assign(createEvent(context, operation), caller, { type: 'invoke', value: input, time: toEventTime(start, hasUnit) })
+      const call = withSource(createEvent(context, operation), context, row, paths.start ?? paths.time, hasUnit)
+      yield Object.assign(call, caller, { type: 'invoke', value: input, time: toEventTime(start, hasUnit) })
       continue
     }
     pending.delete(index)
     if (end === null && type === 'info') continue
     // An indeterminate transaction has read its results, which count if it turns out to have committed.
-    const hasResult = type === 'ok' || (type === 'info' && context.layout.paths.transaction !== undefined)
-    yield Object.assign(createEvent(context, operation, fields.length === 0 ? undefined : new Map(fields)), {
+    const hasResult = type === 'ok' || (type === 'info' && paths.transaction !== undefined)
+    const completion = createEvent(context, operation, fields.length === 0 ? undefined : new Map(fields))
+    yield Object.assign(withSource(completion, context, operation.lastRow ?? row, paths.end, hasUnit), {
       process: invoked.process,
       type,
       value: hasResult ? output : input,
@@ -202,7 +212,8 @@ function convertEvents(context: RowContext, calls: RowCalls): RowEvents {
       const call = calls.at(row)
       const type = typeOfCode(codeAt(row))
       const outcomes = layout.outcomes.map(([name, path]) => [name, table.read(row, path)] as const).filter(([, cell]) => !isBlank(cell))
-      yield Object.assign(createEvent(context, call, outcomes.length === 0 ? undefined : new Map(outcomes)), {
+      const event = createEvent(context, call, outcomes.length === 0 ? undefined : new Map(outcomes))
+      yield Object.assign(withSource(event, context, row, layout.paths.time, times?.hasUnit === true), {
         process: isBlank(call.client) ? undefined : call.client,
         type,
         value: type === 'invoke' ? call.input : call.output,
