@@ -12,6 +12,8 @@ import type { DrawnGraph, ExplorationView, StateNode } from './document.ts'
 const maxFullGraphStates = 2000
 /** The maximum number of states drawn in addition to the trace. */
 const maxNeighbourStates = 400
+/** The maximum length of a slot's value. */
+const valueWidth = 1000
 
 /**
  * Builds the report tab that shows a search's statistics and state graph.
@@ -75,7 +77,7 @@ class GraphBuilder {
         id,
         ...node,
         text: listVisibleSlots(this.#sim.program, state)
-          .map(({ name, value }) => `${name}: ${literal(value, 200)}`)
+          .map(({ name, value }) => `${name}: ${literal(value, valueWidth)}`)
           .join('\n'),
       }),
     )

@@ -24,36 +24,38 @@ export function ExplorationPage({ view: { levels, actions, properties, graph }, 
       <div class="tables">
         <section>
           <h2>Properties</h2>
-          <table>
-            <thead>
-              <tr>
-                <th scope="col">property</th>
-                <th scope="col">kind</th>
-                <th scope="col">verdict</th>
-              </tr>
-            </thead>
-            <tbody>
-              {properties.map(({ name, kind, verdict, sentence }) => (
-                <tr key={name}>
-                  <th scope="row">
-                    <bdi title={sentence}>{name}</bdi>
-                  </th>
-                  <td>{kindName(kind)}</td>
-                  <td>
-                    {signs[verdict] ?? ''} {verdict}
-                  </td>
+          <Scrolled label="Properties">
+            <table>
+              <thead>
+                <tr>
+                  <th scope="col">property</th>
+                  <th scope="col">kind</th>
+                  <th scope="col">verdict</th>
                 </tr>
-              ))}
-            </tbody>
-          </table>
+              </thead>
+              <tbody>
+                {properties.map(({ name, kind, verdict, sentence }) => (
+                  <tr key={name}>
+                    <th scope="row">
+                      <bdi title={sentence}>{name}</bdi>
+                    </th>
+                    <td>{kindName(kind)}</td>
+                    <td>
+                      {signs[verdict] ?? ''}&nbsp;{verdict}
+                    </td>
+                  </tr>
+                ))}
+              </tbody>
+            </table>
+          </Scrolled>
         </section>
         <Bars
           title="Actions"
-          columns={['action', 'steps', 'states where it was enabled']}
+          columns={['action', 'steps', 'explored states that enable it']}
           rows={actions.map(({ name, taken, enabled }) => ({
             name,
             count: taken,
-            more: enabled === 0 ? 'never enabled' : enabled.toLocaleString('en'),
+            more: enabled === 0 ? 'none' : enabled.toLocaleString('en'),
           }))}
         />
         {levels.length > 0 && (
@@ -102,7 +104,7 @@ function Bars({ title, columns, rows }: BarProperties): JSX.Element {
                 <td class="number">{count.toLocaleString('en')}</td>
                 {more !== null && <td class="number">{more}</td>}
                 <td>
-                  <svg class="bar" width="160" height="12" aria-hidden="true">
+                  <svg class="bar" width="160" height="12" viewBox="0 0 160 12" preserveAspectRatio="none" aria-hidden="true">
                     <rect width={(160 * count) / most} height="12" />
                   </svg>
                 </td>

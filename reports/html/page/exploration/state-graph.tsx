@@ -46,7 +46,6 @@ export function StateGraphPicture({ graph, seen, name, title }: Properties): JSX
     () => (graph.nodes.find(({ isBad }) => isBad) ?? graph.nodes.find(({ isInitial }) => isInitial))?.id ?? null,
   )
   const dragged = useRef<{ x: number; y: number; window: GraphWindow } | null>(null)
-  const svg = useRef<SVGSVGElement>(null)
   const zoom = (by: number): void =>
     setWindow(({ x, y, width }) => ({ x: x + (width * (1 - by)) / 2, y: y + (width * ratio * (1 - by)) / 2, width: width * by }))
   const move = (dx: number, dy: number): void => setWindow(({ x, y, width }) => ({ x: x + dx * width, y: y + dy * width, width }))
@@ -88,14 +87,14 @@ export function StateGraphPicture({ graph, seen, name, title }: Properties): JSX
         </button>
         <span class="faint">
           {graph.isWhole ? 'all' : 'around the trace:'} {graph.nodes.length} states
-          {graph.isWhole && seen > 0 && seen < graph.nodes.length && ` (the check explored ${seen})`}, {graph.edges.length} steps; ◆
-          initial, ✗ violating, thick: the trace
+          {graph.isWhole && seen > 0 && seen < graph.nodes.length && ` (the check explored ${seen})`}, {graph.edges.length} steps; ◆ initial
+          {graph.nodes.some(({ isBad }) => isBad) && ', ✗ violating'}
+          {graph.nodes.some(({ isOnTrace }) => isOnTrace) && ', thick: the trace'}
         </span>
       </div>
       <div class="side-by-side">
         {/* The buttons, keys and step list provide keyboard access to these mouse actions. */}
         <svg
-          ref={svg}
           class="states"
           viewBox={boxOf(isPrinting ? whole : window)}
           role="img"
@@ -115,9 +114,9 @@ export function StateGraphPicture({ graph, seen, name, title }: Properties): JSX
           }}
           onPointerMove={(event) => {
             const from = dragged.current
-            const size = svg.current?.clientWidth ?? 0
-            if (from === null || size === 0) return
-            const scale = from.window.width / size
+            if (from === null) return
+            // The window is fitted into the picture, so either its width or its height decides the scale.
+            const scale = 1 / (event.currentTarget.getScreenCTM()?.a ?? 1)
             setWindow({
               ...from.window,
               x: from.window.x - (event.clientX - from.x) * scale,
@@ -194,6 +193,7 @@ function SelectedState({ graph, chosen, onChoose }: ChosenProperties): JSX.Eleme
   const list = (title: string, edges: DrawnGraph['edges'], end: 'from' | 'to'): JSX.Element => (
     <>
       <h3>{title}</h3>
+      {edges.length === 0 && <p class="faint">none in this graph</p>}
       <ul class="steps">
         {edges.map((edge, i) => (
           <li key={`${i} ${edge.text}`}>
@@ -214,7 +214,11 @@ function SelectedState({ graph, chosen, onChoose }: ChosenProperties): JSX.Eleme
           after {node?.depth} {node?.depth === 1 ? 'step' : 'steps'}
         </span>
       </h2>
-      <pre>{node?.text}</pre>
+      <pre>
+        {node?.text.split('\n').map((line) => (
+          <span key={line}>{`${line}\n`}</span>
+        ))}
+      </pre>
       {list('Outgoing steps', out, 'to')}
       {list('Incoming steps', into, 'from')}
     </section>
