@@ -238,7 +238,35 @@ export interface DrawnFault {
   readonly text: string
 }
 
-export interface DrawnOperation {
+/** The call and return of an operation or a transaction, and where they come from. */
+export interface BarOrigin {
+  /**
+   * The event indices of the call and return. `return` is null if the operation never returned. At equal indices, a call precedes a return.
+   */
+  readonly call: number
+  readonly return: number | null
+  /** The steps of the call and return, if the history comes from a trace. */
+  readonly steps?: { readonly call: number; readonly return: number | null }
+  readonly sources?: BarSources
+}
+
+/** Where a call and its return are in the history's file. */
+export interface BarSources {
+  readonly call: FileLocation
+  readonly return: FileLocation | null
+}
+
+export interface FileLocation {
+  /** The name of the file, if the history was merged from several. */
+  readonly file?: string
+  readonly line: number
+  /** The column, if events share their lines. */
+  readonly column?: number
+  /** The time of the event as the file writes it. */
+  readonly time?: string
+}
+
+export interface DrawnOperation extends BarOrigin {
   /** The operation's ID, which is unique in the history. */
   readonly id: number
   readonly process: string
@@ -246,18 +274,11 @@ export interface DrawnOperation {
   readonly node?: string
   /** The operation's label, such as `write 1` or `read → 2`. */
   readonly text: string
-  /**
-   * The event indices of the call and return. `return` is null if the operation never returned. At equal indices, a call precedes a return.
-   */
-  readonly call: number
-  readonly return: number | null
-  /** The time of the call in nanoseconds, or null if the history has no timestamps. */
+  /** The time of the call in nanoseconds, or null if the history has no timestamps or their unit is unknown. */
   readonly callTime: number | null
   readonly returnTime: number | null
   /** True if the operation belongs to the conflict that proves the violation. */
   readonly isCore: boolean
-  /** The steps at which the operation was called and returned, if the history comes from a trace. */
-  readonly steps?: { readonly call: number; readonly return: number | null }
 }
 
 /** The failing runs of a search for races. */
@@ -311,6 +332,8 @@ export interface TransactionsView {
   /** The proof, one sentence per line. */
   readonly explanation: readonly string[]
   readonly transactions: readonly TransactionBar[]
+  /** What runs the transactions, such as `process` or `client`. */
+  readonly actor: string
   /** The edges of the cycle in order, followed by other dependencies among its transactions. */
   readonly edges: readonly DependencyEdge[]
   /** True if the history records when transactions began and ended. Otherwise `call` and `return` only reflect their order in it. */
@@ -320,20 +343,20 @@ export interface TransactionsView {
   readonly notes: readonly string[]
 }
 
-export interface TransactionBar {
+export interface TransactionBar extends BarOrigin {
   readonly id: number
   /** The label in the proof, such as `T1`, or null if the proof does not mention the transaction. */
   readonly name: string | null
   readonly process: string
   /** The transaction's operations as text, such as `append x 4`. An ellipsis stands for omitted operations. */
   readonly operations: readonly string[]
-  /** The operations with unabbreviated keys and values. Set only for transactions in the proof. */
+  /** The operations with unabbreviated keys and values. Set for transactions in the proof, and for long ones. */
   readonly whole?: readonly string[]
   /** The indices of the operations that show an anomaly that is not a dependency cycle. */
   readonly wrong?: readonly number[]
-  readonly status: 'committed' | 'aborted' | 'unknown'
-  readonly call: number
-  readonly return: number | null
+  readonly status: 'committed' | 'aborted' | 'unknown' | 'running'
+  /** Whether the history lacks the transaction, and only has reads of its writes. */
+  readonly isInferred?: true
 }
 
 export interface DependencyEdge {
@@ -370,7 +393,7 @@ export interface PropertyFinding {
   /** The levels that the finding rules out. */
   readonly violates: readonly string[]
   /** The history events that demonstrate the finding. */
-  readonly events: readonly { readonly index: number; readonly text: string }[]
+  readonly events: readonly { readonly index: number; readonly text: string; readonly source?: FileLocation }[]
 }
 
 /** A model's trace and a real system, side by side. */

@@ -5,7 +5,17 @@ import { peterson, raft, twoPhaseCommit } from '../../models/index.ts'
 import { checkReport } from './check-report.ts'
 import type { ExplorationView, ReportDocument } from './document.ts'
 import { reportHtml } from './report.ts'
-import { accessibilityViolations, browserProgram, browserRemedy, openHtml, startBrowser } from './testing/browser.ts'
+import {
+  accessibilityViolations,
+  browserProgram,
+  browserRemedy,
+  downloadFrom,
+  locatePoint,
+  openHtml,
+  phone,
+  startBrowser,
+  tabTo,
+} from './testing/browser.ts'
 
 function reportOf(model: Model, options: CheckOptions = {}): ReportDocument {
   return checkReport(check(model, options), program(model, options), 'counterpoint check')
@@ -54,7 +64,7 @@ describe.skipIf(browserProgram === null)(`the exploration page${browserProgram =
   it('pans and zooms by mouse, buttons and keys, and follows steps between states', async () => {
     const { page, requests, errors, close } = await openHtml(browser, reportHtml(reportOf(peterson, { bugs: ['after-you'] })))
     const tab = page.getByRole('tab', { name: 'Exploration' })
-    await page.getByRole('tab', { name: 'Trace' }).focus()
+    await tabTo(page.getByRole('tab', { name: 'Trace' }))
     await page.keyboard.press('ArrowRight')
     await expect.poll(() => tab.getAttribute('aria-selected')).toBe('true')
     expect(await accessibilityViolations(page)).toEqual([])
@@ -76,14 +86,44 @@ describe.skipIf(browserProgram === null)(`the exploration page${browserProgram =
       await page.mouse.move(400, 500)
       await page.mouse.up()
     })
-    for (const key of ['ArrowLeft', 'ArrowUp', '+', '-']) await changes(() => page.keyboard.press(key))
+    for (const key of ['ArrowLeft', 'ArrowUp', 'ArrowRight', 'ArrowDown', '+', '0', '-']) await changes(() => page.keyboard.press(key))
     await changes(() => page.getByRole('button', { name: 'show all' }).click())
     await expect.poll(() => states.getAttribute('viewBox')).toBe(whole)
     await page.getByRole('button', { name: 'raise(0)' }).first().click()
     await expect.poll(() => page.locator('.beside pre').textContent()).toContain('flag[0]: true')
     await page.locator('.node').first().click()
     await expect.poll(() => page.locator('.beside h2').textContent()).toContain('State 0')
+    await tabTo(page.locator('.beside button').first())
+    await page.keyboard.press('Enter')
+    await expect.poll(() => page.locator('.beside h2').textContent()).toContain('after 1 step')
+    await page.locator('.beside ul').last().getByRole('button').first().click()
+    await expect.poll(() => page.locator('.beside h2').textContent()).toContain('State 0')
+    expect(String(await downloadFrom(page, page.getByRole('button', { name: 'SVG' })))).toContain('on-trace')
+    expect(String((await downloadFrom(page, page.getByRole('button', { name: 'PNG' }))).subarray(1, 4))).toBe('PNG')
     expect({ requests, errors }).toEqual({ requests: [], errors: [] })
     await close()
+  })
+
+  it('moves the graph as far as the pointer in a low window', async () => {
+    const html = reportHtml(reportOf(peterson, { bugs: ['after-you'] }))
+    const { page } = await openHtml(browser, html, '#view=1', { viewport: { width: 1280, height: 400 } })
+    const node = page.locator('.node.chosen')
+    const [x, y] = await locatePoint(node)
+    await page.mouse.move(x, y)
+    await page.mouse.down()
+    await page.mouse.move(x + 100, y, { steps: 4 })
+    await page.mouse.up()
+    await expect.poll(async () => (await locatePoint(node))[0]).toBeCloseTo(x + 100, 0)
+  })
+
+  it('shows whole states without overflowing a wide window or a phone, and selects them by touch', async () => {
+    const html = reportHtml(reportOf(raft, { bugs: ['vote-not-persisted'] }))
+    for (const device of [{ hasTouch: true }, phone]) {
+      const { page } = await openHtml(browser, html, '#view=1', device)
+      await page.locator('.node.on-trace').first().tap()
+      await expect.poll(() => page.locator('.beside h2').textContent()).toContain('State 0')
+      expect(await page.locator('.beside pre').textContent()).not.toContain('…')
+      for (const part of ['html', '.beside']) expect(await page.locator(part).evaluate((one) => one.scrollWidth - one.clientWidth)).toBe(0)
+    }
   })
 })

@@ -3,9 +3,14 @@ import { visible } from '../../core/text/text.ts'
 import { eventText } from '../../histories/drawing/show-workload.ts'
 import { eventsAt } from '../../histories/reading/events-at.ts'
 import type { WorkloadVerdict } from '../../histories/verdicts/verify-workload.ts'
+import { locateEvents, toLocation } from './bar-sources.ts'
 import type { FindingsView } from './document.ts'
 
-export function findingsView({ history, decision: { note, findings, counts } }: WorkloadVerdict): FindingsView {
+export function findingsView({ history, locate, decision: { note, findings, counts } }: WorkloadVerdict): FindingsView {
+  const sources = locateEvents(
+    locate,
+    findings.flatMap(({ events }) => events),
+  )
   return {
     kind: 'findings',
     note,
@@ -13,7 +18,10 @@ export function findingsView({ history, decision: { note, findings, counts } }: 
       name,
       sentence: visible(sentence),
       violates,
-      events: eventsAt(history, events).map((event) => ({ index: event.index, text: eventText(event) })),
+      events: eventsAt(history, events).map((event) => {
+        const source = sources.get(event.index)
+        return { index: event.index, text: eventText(event), ...(source && { source: toLocation(source) }) }
+      }),
     })),
     counts: [...counts].map(([name, count]) => ({ name, value: count.toLocaleString('en') })),
   }

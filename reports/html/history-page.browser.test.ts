@@ -1,6 +1,8 @@
-import { resolve } from 'node:path'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { check, type Trace } from '../../checker/index.ts'
 import { verifyFile } from '../../histories/verdicts/verify-file.ts'
 import { singleCopyRegister } from '../../models/registers/single-copy.ts'
@@ -8,7 +10,18 @@ import type { Operation } from '../../properties/index.ts'
 import { replay } from '../../traces/document/replay.ts'
 import type { ReportDocument } from './document.ts'
 import { reportHtml } from './report.ts'
-import { accessibilityViolations, browserProgram, browserRemedy, openHtml, startBrowser } from './testing/browser.ts'
+import {
+  accessibilityViolations,
+  browserProgram,
+  browserRemedy,
+  copyWith,
+  downloadFrom,
+  locatePoint,
+  openHtml,
+  phone,
+  startBrowser,
+  tabTo,
+} from './testing/browser.ts'
 import { hostile, syntheticHistory } from './testing/synthetic.ts'
 import { traceReport } from './trace-report.ts'
 import { verdictReport } from './verdict-report.ts'
@@ -19,6 +32,29 @@ const staleRead = (): ReportDocument =>
     'counterpoint verify',
   )
 
+/** Returns the report of a CSV file with 600 operations. Line 405 is a stale read of 17 that starts at 4130. */
+function buildLongReport(): ReportDocument {
+  const folder = mkdtempSync(join(tmpdir(), 'history-page-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const rows = Array.from({ length: 600 }, (_, i) => [
+    `c${i % 5}`,
+    i % 2 ? 'read' : 'write',
+    i === 403 ? 17 : (i >> 1) + 1,
+    100 + 10 * i,
+    112 + 10 * i,
+  ])
+  writeFileSync(join(folder, 'long.csv'), ['client,op,value,start,end', ...rows].join('\n'))
+  return verdictReport(verifyFile(join(folder, 'long.csv')), 'counterpoint verify long.csv')
+}
+
+/** Returns whether the selected bar begins in the visible part of the timeline, to the right of the names. */
+function isSelectionInView(page: Page): Promise<boolean> {
+  return page.locator('.bars-place').evaluate((place) => {
+    const [frame, bar] = [place.getBoundingClientRect(), place.querySelector('.bar.chosen')?.getBoundingClientRect()]
+    return bar !== undefined && bar.left >= frame.left + 95 && bar.left < frame.right
+  })
+}
+
 describe.skipIf(browserProgram === null)(`the view of a history${browserProgram === null ? ` (skipped: ${browserRemedy})` : ''}`, () => {
   let browser: Browser
   beforeAll(async () => {
@@ -26,8 +62,8 @@ describe.skipIf(browserProgram === null)(`the view of a history${browserProgram 
   })
   afterAll(() => browser.close())
 
-  async function opened(document: ReportDocument, use: (page: Page) => Promise<void>, hash = ''): Promise<void> {
-    const { page, requests, errors, close } = await openHtml(browser, reportHtml(document), hash)
+  async function opened(document: ReportDocument, use: (page: Page) => Promise<void>, hash = '', device = {}): Promise<void> {
+    const { page, requests, errors, close } = await openHtml(browser, reportHtml(document), hash, device)
     await use(page)
     expect({ requests, errors }).toEqual({ requests: [], errors: [] })
     await close()
@@ -149,10 +185,94 @@ describe.skipIf(browserProgram === null)(`the view of a history${browserProgram 
       await page.mouse.click(box.x + box.width / 2, box.y + box.height / 2)
       await expect.poll(() => page.url()).toContain('operation=0')
       await expect.poll(() => page.locator('.label.chosen').textContent()).toBe('write 1')
+      // The pointer still rests on the first bar.
+      await page.keyboard.press('End')
+      await expect.poll(() => chosen(page)).toBe('read → 1')
     })
   })
 
-  it('zooms by buttons and keys, keeping the centre fixed', async () => {
+  it("shows the file's own lines and times, and searches by value, process and line", async () => {
+    await opened(buildLongReport(), async (page) => {
+      await expect.poll(() => details(page).textContent()).toContain('fromline 405, time 4130toline 405, time 4142')
+      expect(await page.locator('main').textContent()).not.toMatch(/\d [nµm]s\b|event \d/)
+      const status = page.locator('search').getByRole('status')
+      const expectMatch = async (text: string, operation: string): Promise<void> => {
+        await expect.poll(async () => [await status.textContent(), await chosen(page)]).toEqual([text, operation])
+        await expect.poll(() => isSelectionInView(page)).toBe(true)
+      }
+      const retype = async (query: string): Promise<void> => {
+        await page.getByRole('searchbox').click({ clickCount: 3 })
+        await page.keyboard.type(query)
+      }
+      await page.keyboard.press('/')
+      await page.keyboard.type('17')
+      await expectMatch('1 of 3 matches', 'write 17')
+      expect(await page.locator('.bar.match').count()).toBe(2)
+      await page.keyboard.press('Enter')
+      await expectMatch('2 of 3 matches', 'read → 17')
+      await page.keyboard.press('Shift+Enter')
+      await expectMatch('1 of 3 matches', 'write 17')
+      await page.getByRole('button', { name: 'previous match' }).click()
+      await expectMatch('3 of 3 matches', 'read → 17')
+      await page.getByRole('button', { name: 'next match' }).click()
+      await expectMatch('1 of 3 matches', 'write 17')
+      await retype('process c4 read')
+      await expectMatch('1 of 60 matches', 'read → 5')
+      await retype('line 600')
+      await expectMatch('1 of 1 match', 'write 300')
+      expect(await accessibilityViolations(page)).toEqual([])
+      await retype('zebra')
+      await expectMatch('no match on this page', 'write 300')
+      for (const key of ['Escape', 'v']) await page.keyboard.press(key)
+      await expect.poll(() => chosen(page)).toBe('read → 17')
+    })
+  })
+
+  it('keeps the selection in view at every zoom, and returns to the violation after scrolling away', async () => {
+    await opened(buildLongReport(), async (page) => {
+      for (const name of ['show all', 'fit labels', 'zoom in', 'zoom in', 'zoom in', 'zoom out', 'show all', 'zoom in', 'fit labels']) {
+        await page.getByRole('button', { name }).click()
+        await expect.poll(() => isSelectionInView(page), { message: name }).toBe(true)
+      }
+      await page.locator('.bars').hover()
+      await page.mouse.wheel(-9000, 0)
+      await expect.poll(() => isSelectionInView(page)).toBe(false)
+      // Zooming does not undo the scrolling.
+      await page.keyboard.press('+')
+      expect(await isSelectionInView(page)).toBe(false)
+      await page.getByRole('button', { name: '✗ violation' }).click()
+      await expect.poll(() => isSelectionInView(page)).toBe(true)
+    })
+  })
+
+  it('works by touch on a phone, which it does not overflow', async () => {
+    const use = async (page: Page): Promise<void> => {
+      await page.getByRole('button', { name: 'first operation' }).tap()
+      await expect.poll(() => page.locator('.label.chosen').textContent()).toBe('write 1')
+      await page.touchscreen.tap(...(await locatePoint(page.locator('.bar:not(.chosen) .inside').first(), 0.2)))
+      await expect.poll(() => chosen(page)).toBe('read → 1')
+      await page.getByRole('button', { name: 'next operation' }).tap()
+      await expect.poll(() => chosen(page)).toBe('write 2')
+      await page.getByRole('searchbox').tap()
+      await page.keyboard.type('line 405')
+      await expect.poll(() => chosen(page)).toBe('read → 17')
+      await expect.poll(() => isSelectionInView(page)).toBe(true)
+      expect(await page.locator('html').evaluate(({ scrollWidth }) => scrollWidth)).toBe(360)
+    }
+    await opened(buildLongReport(), use, '', phone)
+  })
+
+  it('saves the picture, copies a command and unfolds the statistics', async () => {
+    await opened(staleRead(), async (page) => {
+      expect(String(await downloadFrom(page, page.getByRole('button', { name: 'SVG' })))).toContain('read → 1')
+      expect(String((await downloadFrom(page, page.getByRole('button', { name: 'PNG' }))).subarray(1, 4))).toBe('PNG')
+      expect(await copyWith(page.getByRole('button', { name: 'copy the command' }).first())).toBe('counterpoint verify')
+      await page.getByText('Format and statistics').click()
+      await expect.poll(() => page.locator('footer').innerText()).toContain('jepsen-edn')
+    })
+  })
+
+  it('zooms by buttons and keys, keeping the selection in place', async () => {
     await opened(
       syntheticHistory(300),
       async (page) => {
@@ -185,11 +305,18 @@ describe.skipIf(browserProgram === null)(`the view of a history${browserProgram 
   it('shows one key at a time and switches with the selector', async () => {
     await opened(syntheticHistory(20, 'write', 'first'), async (page) => {
       await expect.poll(() => chosen(page)).toBe('write 19')
-      await page.getByRole('combobox', { name: 'key' }).selectOption('1')
+      await tabTo(page.getByRole('combobox', { name: 'key' }))
+      await page.keyboard.press('ArrowDown')
       await expect.poll(() => page.url()).toContain('operation=37')
       await expect.poll(() => page.locator('.failing').count()).toBe(0)
-      await page.getByRole('combobox', { name: 'key' }).selectOption('0')
+      await page.getByRole('combobox', { name: 'key' }).click()
+      for (const key of ['ArrowUp', 'Enter']) await page.keyboard.press(key)
       await expect.poll(() => page.locator('.label.failing').count()).toBe(1)
+      // The search covers all keys, and keeps the focus when the key changes.
+      await page.getByRole('searchbox').click()
+      await page.keyboard.type('other 12')
+      await expect.poll(() => page.url()).toContain('operation=32')
+      expect(await page.getByRole('combobox', { name: 'key' }).inputValue()).toBe('1')
     })
   })
 

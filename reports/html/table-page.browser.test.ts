@@ -2,7 +2,16 @@ import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { TableDocument } from './document.ts'
 import { pageHtml } from './report.ts'
-import { accessibilityViolations, browserProgram, browserRemedy, openHtml, startBrowser } from './testing/browser.ts'
+import {
+  accessibilityViolations,
+  browserProgram,
+  browserRemedy,
+  copyWith,
+  openHtml,
+  phone,
+  startBrowser,
+  tabTo,
+} from './testing/browser.ts'
 import { hostile, syntheticTrace } from './testing/synthetic.ts'
 
 /** Two rows and three columns; only the last cell has a trace. */
@@ -45,8 +54,8 @@ describe.skipIf(browserProgram === null)(`the page of a table${browserProgram ==
         await page.emulateMedia({ colorScheme })
         expect(await accessibilityViolations(page)).toEqual([])
       }
-      await page.setViewportSize({ width: 390, height: 844 })
-      expect(await page.locator('html').evaluate(({ scrollWidth }) => scrollWidth)).toBe(390)
+      await page.setViewportSize({ width: 360, height: 740 })
+      expect(await page.locator('html').evaluate(({ scrollWidth }) => scrollWidth)).toBe(360)
       await page.getByRole('link', { name: 'lost' }).click()
       await expect.poll(() => page.locator('output').innerText()).toBe('3 of 3')
       expect(await accessibilityViolations(page)).toEqual([])
@@ -56,12 +65,21 @@ describe.skipIf(browserProgram === null)(`the page of a table${browserProgram ==
       await page.reload()
       await expect.poll(() => page.locator('output').innerText()).toBe('2 of 3')
       await page.getByRole('link', { name: 'back to the table' }).click()
-      await page.getByRole('link', { name: 'lost' }).press('Enter')
+      await tabTo(page.getByRole('link', { name: 'lost' }))
+      await page.keyboard.press('Enter')
       await expect.poll(() => page.locator('output').innerText()).toBe('3 of 3')
       await page.goBack()
       await expect.poll(() => page.locator(':focus').allInnerTexts()).toEqual(['lost'])
       expect({ requests, errors }).toEqual({ requests: [], errors: [] })
       await close()
     }
+  })
+
+  it('opens a cell and returns by touch, and copies its command', async () => {
+    const { page } = await openHtml(browser, pageHtml('stores', 'table', tableOf('stores')), '', phone)
+    await page.getByRole('link', { name: 'lost' }).tap()
+    await expect.poll(() => page.locator('output').innerText()).toBe('3 of 3')
+    await page.getByRole('link', { name: 'back to the table' }).tap()
+    expect(await copyWith(page.getByRole('button', { name: 'copy the command' }))).toBe('stores')
   })
 })

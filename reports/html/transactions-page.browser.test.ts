@@ -1,11 +1,25 @@
 import { resolve } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { check, type Trace } from '../../checker/index.ts'
 import { verifyTransactionsFile } from '../../histories/verdicts/verify-transactions.ts'
+import { transactions } from '../../models/transactions/transactions.ts'
+import { replay } from '../../traces/document/replay.ts'
 import type { ReportDocument } from './document.ts'
 import { reportHtml } from './report.ts'
-import { accessibilityViolations, browserProgram, browserRemedy, openHtml, startBrowser } from './testing/browser.ts'
+import {
+  accessibilityViolations,
+  browserProgram,
+  browserRemedy,
+  copyWith,
+  downloadFrom,
+  openHtml,
+  phone,
+  startBrowser,
+  tabTo,
+} from './testing/browser.ts'
 import { hostile, syntheticTransactions } from './testing/synthetic.ts'
+import { traceReport } from './trace-report.ts'
 import { verdictReport } from './verdict-report.ts'
 
 const writeSkew = (): ReportDocument =>
@@ -17,6 +31,13 @@ const writeSkew = (): ReportDocument =>
     'counterpoint verify write-skew.edn',
   )
 
+/** Returns the report of a model's trace in which each of three transactions misses the write of the next. */
+function buildModelReport(): ReportDocument {
+  const constants = { control: 'mvcc-read-committed', check: 'serializable', workload: 'r[x] w[y] c | r[y] w[z] c | r[z] w[x] c' }
+  const trace = check(transactions, { constants, properties: ['isolated'] }).violations[0]?.trace as Trace
+  return traceReport(replay(transactions, trace))
+}
+
 describe.skipIf(browserProgram === null)(`the view of transactions${browserProgram === null ? ` (skipped: ${browserRemedy})` : ''}`, () => {
   let browser: Browser
   beforeAll(async () => {
@@ -24,8 +45,8 @@ describe.skipIf(browserProgram === null)(`the view of transactions${browserProgr
   })
   afterAll(() => browser.close())
 
-  async function opened(document: ReportDocument, use: (page: Page) => Promise<void>, hash = ''): Promise<void> {
-    const { page, requests, errors, close } = await openHtml(browser, reportHtml(document), hash)
+  async function opened(document: ReportDocument, use: (page: Page) => Promise<void>, hash = '', device = {}): Promise<void> {
+    const { page, requests, errors, close } = await openHtml(browser, reportHtml(document), hash, device)
     await use(page)
     expect({ requests, errors }).toEqual({ requests: [], errors: [] })
     await close()
@@ -102,7 +123,7 @@ describe.skipIf(browserProgram === null)(`the view of transactions${browserProgr
         await expect.poll(() => details.locator('h2').textContent()).toMatch(new RegExp(`^${at}`))
       }
       await page.getByRole('button', { name: 'next transaction' }).click()
-      await expect.poll(() => details.textContent()).toMatch(/T1 of process 1.*committed; from event \d+ to event \d+.*write :alice off/s)
+      await expect.poll(() => details.textContent()).toMatch(/T1 · process 1.*committedfromline \d+.*toline \d+.*write :alice off/s)
       await page.getByRole('button', { name: 'previous transaction' }).click()
       await expect.poll(() => details.locator('h2').textContent()).toContain('T3')
       await page.locator('.bars .inside').nth(2).click()
@@ -115,6 +136,78 @@ describe.skipIf(browserProgram === null)(`the view of transactions${browserProgr
       await page.keyboard.press('1')
       await expect.poll(width).toBe(plain)
     })
+  })
+
+  it("draws the cycle of a model's trace, and links its transactions to their steps", async () => {
+    await opened(buildModelReport(), async (page) => {
+      await page.getByRole('tab', { name: 'Transactions' }).click()
+      await expect
+        .poll(async () => (await page.locator('.cycle .transaction .head title').allTextContents()).sort())
+        .toEqual(['T0', 'T1', 'T2'])
+      await page.locator('.edge-label').nth(2).click()
+      await expect.poll(() => page.url()).toContain('edge=2')
+      for (const name of ['last transaction', 'first transaction']) await page.getByRole('button', { name }).click()
+      await page.getByRole('button', { name: 'step 1', exact: true }).click()
+      await expect.poll(() => page.getByRole('heading', { name: /^After step/ }).textContent()).toContain('After step 1')
+    })
+  })
+
+  it.each([
+    ['three', buildModelReport, '#view=1', 3],
+    ['seven', () => syntheticTransactions(30, 'a long operation '.repeat(4)), '', 7],
+  ] as const)('shows all of a cycle of %s transactions on a phone, and selects its edges by touch', async (_, build, hash, count) => {
+    const use = async (page: Page): Promise<void> => {
+      const parts = page.locator('.cycle :is(.transaction .frame, .edge-label rect)')
+      const listInView = (): Promise<boolean[]> =>
+        parts.evaluateAll((all) => all.map((one) => one.getBoundingClientRect()).map(({ left, right }) => left > 20 && right < 340))
+      await expect.poll(listInView).toEqual(Array(2 * count).fill(true))
+      for (const edge of [0, count - 1]) {
+        await page.locator('.edge-label').nth(edge).tap()
+        await expect.poll(() => page.url()).toContain(`edge=${edge}`)
+      }
+      expect(await page.locator('html').evaluate(({ scrollWidth }) => scrollWidth)).toBe(360)
+    }
+    await opened(build(), use, hash, phone)
+  })
+
+  it('searches the transactions, and keeps the match in view while zooming', async () => {
+    await opened(syntheticTransactions(300, 'append'), async (page) => {
+      const label = (): Promise<string | null> => page.locator('.label.chosen').textContent()
+      await tabTo(page.getByRole('searchbox'))
+      await page.keyboard.type('append 270')
+      await expect.poll(label).toBe('append 270, append')
+      for (const name of ['show all', 'zoom in', 'zoom out', 'fit labels']) await page.getByRole('button', { name }).click()
+      await expect.poll(label).toBe('append 270, append')
+      await page.getByRole('button', { name: 'last transaction' }).click()
+      await expect.poll(() => page.locator('output').textContent()).toBe('300 of 300')
+      await page.getByRole('button', { name: 'next match' }).click()
+      await expect.poll(() => page.locator('output').textContent()).toBe('271 of 300')
+    })
+  })
+
+  it('unfolds the other dependencies, saves both pictures and copies a command', async () => {
+    await opened(writeSkew(), async (page) => {
+      await tabTo(page.getByText('4 other dependencies'))
+      await page.keyboard.press('Enter')
+      await page.locator('details .proof button').first().waitFor()
+      for (const key of ['Tab', 'Space']) await page.keyboard.press(key)
+      await expect.poll(() => page.url()).toContain('edge=2')
+      for (const picture of [0, 1]) {
+        expect(String(await downloadFrom(page, page.getByRole('button', { name: 'SVG' }).nth(picture)))).toContain('write :bob')
+        expect(String((await downloadFrom(page, page.getByRole('button', { name: 'PNG' }).nth(picture))).subarray(1, 4))).toBe('PNG')
+      }
+      expect(await copyWith(page.getByRole('button', { name: 'copy the command' }).first())).toBe('counterpoint verify write-skew.edn')
+    })
+  })
+
+  it('reaches the findings by keyboard, and fits them on a phone', async () => {
+    const use = async (page: Page): Promise<void> => {
+      await tabTo(page.getByRole('tab').first())
+      await page.keyboard.press('ArrowLeft')
+      await expect.poll(() => page.locator('.findings li').textContent()).toContain('event 1')
+      expect(await page.locator('html').evaluate(({ scrollWidth }) => scrollWidth)).toBe(360)
+    }
+    await opened(syntheticTransactions(10, 'lost element'), use, '', phone)
   })
 
   it('escapes markup and has a tab per level for 2,000 transactions', async () => {

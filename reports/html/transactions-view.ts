@@ -1,8 +1,13 @@
 /** Builds the report view for transactions at one isolation level: the forbidden cycle and a timeline. */
 
 import { verdictText } from '../../histories/drawing/verdict-text.ts'
-import type { TransactionsVerdict } from '../../histories/verdicts/verify-transactions.ts'
-import { collectLevelEvidence, type IsolationEvidence, type LevelResult, type TransactionTable } from '../../properties/index.ts'
+import {
+  collectLevelEvidence,
+  type IsolationEvidence,
+  type IsolationResult,
+  type LevelResult,
+  type TransactionTable,
+} from '../../properties/index.ts'
 import { type EdgeKind, rt, rw, so, wr, ww } from '../../properties/isolation/edge.ts'
 import { type DrawnEdge, drawnEdges } from '../../properties/isolation/evidence/draw-cycle-edges.ts'
 import { anomalySummary } from '../../properties/isolation/evidence/explain-titles.ts'
@@ -10,20 +15,65 @@ import { keyText, stepText, wholeStepText } from '../../properties/isolation/evi
 import { TransactionLabels } from '../../properties/isolation/evidence/transaction-labels.ts'
 import { operationsOfTransaction } from '../../properties/isolation/table/scans.ts'
 import { aborted, committed, isRecorded } from '../../properties/isolation/table/transaction-table.ts'
+import type { FaultEvent } from '../../properties/recording.ts'
 import type { DependencyEdge, TransactionBar, TransactionsView } from './document.ts'
+import { nameEvent } from './event-text.ts'
 import { drawFaults, tones } from './history-view.ts'
 
 /** The maximum number of transactions in the view. Those nearest to the cycle are chosen. */
 const transactionsMax = 2000
 
-export function transactionsView(found: TransactionsVerdict, level: LevelResult): TransactionsView {
-  const { result } = found
+/** What a view needs to know about transactions besides their table. */
+export interface TransactionContext {
+  readonly actor: string
+  readonly faults: readonly FaultEvent[]
+  /** Returns the fields that the bars of these transactions get from their file or trace. It is called once. */
+  readonly describe: (ids: ReadonlySet<number>) => ReadonlyMap<number, Partial<TransactionBar>>
+}
+
+/** Builds one view for each level. */
+export function transactionsViews(
+  result: IsolationResult,
+  levels: readonly LevelResult[],
+  context: TransactionContext,
+): TransactionsView[] {
+  const shown = levels.flatMap((level) => gatherProof(result, level).shown)
+  const described = context.describe(new Set(shown))
+  const withNames = <T extends Pick<LevelResult, 'facts'>>(owner: T): T => {
+    const { table } = owner.facts ?? result.facts
+    const nameEnd: TransactionTable['nameEnd'] = (id, end) =>
+      nameEvent({ call: table.began[id] as number, return: table.ended[id] as number, ...described.get(id) }, end)
+    return { ...owner, facts: { ...(owner.facts ?? result.facts), table: { ...table, nameEnd } } }
+  }
+  const named = { ...withNames(result), levels: result.levels.map(withNames) }
+  return levels.map((level) => buildView(named, withNames(level), context, described))
+}
+
+interface Proof {
+  readonly evidence: IsolationEvidence | null
+  readonly edges: readonly DrawnEdge[]
+  readonly labels: TransactionLabels
+  /** The transactions of the timeline. */
+  readonly shown: readonly number[]
+}
+
+function gatherProof(result: IsolationResult, level: LevelResult): Proof {
   const { table } = result.facts
   const evidence = collectLevelEvidence(level, result)
   const edges = evidence === null ? [] : drawnEdges(evidence)
   // Read the labels only now, because building the edges may label more transactions.
   const labels = evidence?.labels ?? new TransactionLabels(table)
-  const shown = selectTransactions(table, labels.transactions)
+  return { evidence, edges, labels, shown: selectTransactions(table, labels.transactions) }
+}
+
+function buildView(
+  result: IsolationResult,
+  level: LevelResult,
+  context: TransactionContext,
+  described: ReadonlyMap<number, Partial<TransactionBar>>,
+): TransactionsView {
+  const { table } = result.facts
+  const { evidence, edges, labels, shown } = gatherProof(result, level)
   const explanation =
     evidence === null ? [] : [...evidence.explanation.because, evidence.explanation.conclusion].filter((line) => line !== '')
   const bars = barsOf(table, labels, shown, level.because.kind === 'anomaly' ? (level.because.anomaly.steps ?? []) : [])
@@ -35,8 +85,9 @@ export function transactionsView(found: TransactionsVerdict, level: LevelResult)
     happened: evidence && anomalySummary(evidence.name),
     sentence: evidence === null ? sentenceOf(level) : contradictionOf(evidence),
     explanation,
-    transactions: bars,
-    ...(table.hasTimes && drawFaults(found, bars)),
+    transactions: bars.map((bar) => ({ ...bar, ...described.get(bar.id) })),
+    actor: context.actor,
+    ...(table.hasTimes && drawFaults(context, bars)),
     edges: evidence === null ? [] : edges.map((edge) => edgeOf(evidence, edge, explanation)),
     hasTimes: table.hasTimes,
     notes: notesOf(table, shown.length, evidence, level),
@@ -114,7 +165,10 @@ function barOf(table: TransactionTable, labels: TransactionLabels, transaction: 
     name: labels.has(transaction) ? labels.name(transaction) : null,
     process: !isRecorded(table, transaction) ? 'not recorded' : session === -1 ? '?' : String(table.sessions[session]),
     operations: labels.has(transaction) ? labels.steps(transaction).map(({ text }) => text) : firstSteps(table, transaction),
-    ...(labels.has(transaction) && { whole: wholeSteps(table, transaction) }),
+    ...((labels.has(transaction) || operationsOfTransaction(table, transaction).length > stepsMax) && {
+      whole: wholeSteps(table, transaction, labels.has(transaction)),
+    }),
+    ...(!isRecorded(table, transaction) && { isInferred: true }),
     status: status === committed ? 'committed' : status === aborted ? 'aborted' : 'unknown',
     call: table.hasTimes ? began : 2 * order,
     return: table.hasTimes ? (ended === -1 ? null : ended) : 2 * order + 1,
@@ -124,17 +178,21 @@ function barOf(table: TransactionTable, labels: TransactionLabels, transaction: 
 /** The maximum length of an unabbreviated key or value. */
 const wholeWidth = 10_000
 
-function wholeSteps(table: TransactionTable, transaction: number): string[] {
+/** The maximum number of steps in the details of a transaction outside the proof. */
+const detailedStepsMax = 50
+
+function wholeSteps(table: TransactionTable, transaction: number, isInProof: boolean): string[] {
+  if (!isInProof) return firstSteps(table, transaction, detailedStepsMax)
   return operationsOfTransaction(table, transaction).map((operation) => wholeStepText(table, operation, wholeWidth))
 }
 
 /** The maximum number of steps shown for a transaction outside the proof. */
 const stepsMax = 8
 
-function firstSteps(table: TransactionTable, transaction: number): string[] {
+function firstSteps(table: TransactionTable, transaction: number, count = stepsMax): string[] {
   const operations = operationsOfTransaction(table, transaction)
-  const texts = operations.slice(0, stepsMax).map((operation) => stepText(table, operation, () => false))
-  return operations.length > stepsMax ? [...texts, '…'] : texts
+  const texts = operations.slice(0, count).map((operation) => stepText(table, operation, () => false))
+  return operations.length > count ? [...texts, '…'] : texts
 }
 
 function edgeOf({ facts: { table }, labels }: IsolationEvidence, edge: DrawnEdge, explanation: readonly string[]): DependencyEdge {

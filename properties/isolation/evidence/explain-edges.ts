@@ -161,5 +161,7 @@ function sessionOrderText({ labels, facts: { table } }: ExplanationContext, from
 }
 
 function realTimeOrderText({ labels, facts: { table } }: ExplanationContext, from: number, to: number): string {
-  return `${labels.name(from)} ended (event ${table.ended[from]}) before ${labels.name(to)} began (event ${table.began[to]})`
+  const ended = table.nameEnd?.(from, 'return') ?? `event ${table.ended[from]}`
+  const began = table.nameEnd?.(to, 'call') ?? `event ${table.began[to]}`
+  return `${labels.name(from)} ended (${ended}) before ${labels.name(to)} began (${began})`
 }

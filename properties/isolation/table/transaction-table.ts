@@ -35,6 +35,11 @@ export interface TransactionTable {
   readonly count: number
   /** The number of recorded transactions, if the table ends with synthetic ones that were inferred from reads. */
   readonly recorded?: number
+  /**
+   * Names the begin or end of a transaction in explanations, such as `line 12`. The default is its event number.
+   * @hidden
+   */
+  readonly nameEnd?: (transaction: number, end: 'call' | 'return') => string
   /** The index in `sessions` of each transaction's session, or -1 if it has none. */
   readonly session: Int32Array
   /** The process ID of each session. */

@@ -54,7 +54,7 @@ export function Report({ document: { header, views } }: { readonly document: Rep
           <div id="view" {...(views.length > 1 && { role: 'tabpanel', 'aria-labelledby': `tab-${shown}` })}>
             {view.kind === 'trace' && <TracePage key={shown} view={view} header={header} />}
             {view.kind === 'history' && <HistoryPage key={view.level} view={view} header={header} onStep={showStep} />}
-            {view.kind === 'transactions' && <TransactionsPage key={view.level} view={view} header={header} />}
+            {view.kind === 'transactions' && <TransactionsPage key={view.level} view={view} header={header} onStep={showStep} />}
             {view.kind === 'race' && <RacePage view={view} />}
             {view.kind === 'findings' && <FindingsList view={view} />}
             {view.kind === 'exploration' && <ExplorationPage view={view} header={header} />}

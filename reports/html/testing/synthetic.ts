@@ -119,6 +119,7 @@ export function syntheticTransactions(count: number, text: string): ReportDocume
       fromOperation: 0,
       toOperation: 1,
     })),
+    actor: 'process',
     hasTimes: true,
     notes: [text],
   }

@@ -18,7 +18,8 @@ interface Properties {
   readonly marks: BarHighlights
   readonly zoom: Zoom
   readonly choice: BarSelection
-  readonly onChoose: (id: number) => void
+  /** The search field, which goes above the controls. */
+  readonly search?: ComponentChildren
   /** The accessible label of the picture. */
   readonly label: string
   /** The file name and title of an exported image. */
@@ -32,7 +33,7 @@ interface Properties {
 }
 
 export function BarsFrame(properties: Properties): JSX.Element {
-  const { what, items, evidence, layout, marks, zoom, choice, onChoose, label, saved, buttons, legend, above, details } = properties
+  const { what, items, evidence, layout, marks, zoom, choice, search, label, saved, buttons, legend, above, details } = properties
   const isPrinting = usePrinting()
   const all = { layout, marks, what: `${what}s` }
   return (
@@ -40,6 +41,7 @@ export function BarsFrame(properties: Properties): JSX.Element {
       <div class="drawings">
         {above}
         <div class="drawing over-time">
+          {search}
           <div class="controls">
             <ChoiceButtons choice={choice} what={what} />
             {buttons}
@@ -50,7 +52,7 @@ export function BarsFrame(properties: Properties): JSX.Element {
             zoom={zoom.zoom}
             {...marks}
             label={label}
-            onChoose={onChoose}
+            request={choice.request}
             onHover={choice.hover}
             onWhole={zoom.onWhole}
           />

@@ -2,7 +2,7 @@
 import { Fragment, type JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { type CrowdSpan, mergeSpans } from './crowd.ts'
-import { type BarEvidence, type BarLayout, labelRoom, type PlacedBar, pointWidth } from './layout.ts'
+import { type BarEvidence, type BarLayout, labelRoom, type PlacedBar, pointWidth, type Tick } from './layout.ts'
 import { barsBetween, pointsBetween } from './search.ts'
 import { fitToWidth, textPixels, timeText } from './text.ts'
 import type { Viewport } from './viewport.ts'
@@ -31,6 +31,8 @@ export interface BarHighlights extends Pick<BarEvidence, 'gap'> {
   readonly chosen: number | null
   /** The IDs of the bars to draw with a bold outline. */
   readonly core: ReadonlySet<number>
+  /** The IDs of the bars that match the search. */
+  readonly matches: ReadonlySet<number>
   /** The ID of the bar to mark as the violation. */
   readonly failing: number | null
 }
@@ -46,7 +48,7 @@ interface Properties extends BarHighlights {
   /** Forces labels regardless of the number of bars. */
   readonly isLabelled?: boolean
   /** The origin of the time axis, in nanoseconds. Defaults to the first tick. */
-  readonly since?: number | null
+  readonly since?: Tick['time'] | null
 }
 
 export function BarsPart({
@@ -54,6 +56,7 @@ export function BarsPart({
   zoom,
   chosen,
   core,
+  matches,
   failing,
   gap,
   sight,
@@ -87,6 +90,7 @@ export function BarsPart({
       edge: sight.width,
       y: yOf(bar.row),
       isCore: core.has(id),
+      isMatch: matches.has(id),
       isFailing: id === failing,
       isChosen: id === chosen,
     }
@@ -266,14 +270,17 @@ interface BarProperties {
   readonly edge: number
   readonly y: number
   readonly isCore: boolean
+  readonly isMatch: boolean
   readonly isFailing: boolean
   readonly isChosen: boolean
 }
 
-function BarPicture({ bar: { item }, x, end, y, isCore, isFailing, isChosen }: BarProperties): JSX.Element {
+function BarPicture({ bar: { item }, x, end, y, isCore, isMatch, isFailing, isChosen }: BarProperties): JSX.Element {
   const isOpen = item.return === null
   return (
-    <g class={`bar${isCore ? ' core' : ''}${isFailing ? ' failing' : ''}${isChosen ? ' chosen' : ''}${isOpen ? ' open' : ''}`}>
+    <g
+      class={`bar${isCore ? ' core' : ''}${isMatch ? ' match' : ''}${isFailing ? ' failing' : ''}${isChosen ? ' chosen' : ''}${isOpen ? ' open' : ''}`}
+    >
       {isOpen ? (
         <>
           <rect class="inside" x={x} y={y + 2} width={Math.max(0, end - x)} height={barHeight} />
@@ -325,14 +332,14 @@ function visibleTicks(
   from: number,
   to: number,
   zoom: number,
-  since: number | null,
+  since: Tick['time'] | null,
 ): readonly { readonly x: number; readonly text: string }[] {
   const start = since ?? ticks[0]?.time ?? 0
-  let last = Number.NEGATIVE_INFINITY
+  let free = Number.NEGATIVE_INFINITY
   return ticks.flatMap(({ x, time }) => {
-    if (x - last < 90 / zoom) return []
-    last = x
-    const text = time === start ? '0' : timeText(time - start)
+    if (x < free) return []
+    const text = typeof time === 'string' ? time : time === start ? '0' : `+${timeText(time - Number(start))}`
+    free = x + Math.max(90, textPixels(text) + 16) / zoom
     return x >= from && x + textPixels(text) / zoom <= to ? [{ x, text }] : []
   })
 }

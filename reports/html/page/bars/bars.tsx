@@ -7,6 +7,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
 import { type BarHighlights, BarsPart, headHeight, namesWidth, rightMargin, rowHeight } from './bars-part.tsx'
 import type { BarLayout, PlacedBar } from './layout.ts'
 import { barsBetween, barsById, barsByRow } from './search.ts'
+import type { BarRequest } from './use-bar-choice.tsx'
 import { useViewport } from './viewport.ts'
 
 export const virtualizationNote =
@@ -17,7 +18,7 @@ interface Properties extends BarHighlights {
   /** Screen pixels per layout pixel. */
   readonly zoom: number
   readonly label: string
-  readonly onChoose: (id: number) => void
+  readonly request: BarRequest
   /** Called with null when the pointer is not over a bar. */
   readonly onHover: (id: number | null) => void
   /** Called with the zoom that fits the whole timeline, initially and whenever it changes. */
@@ -25,7 +26,7 @@ interface Properties extends BarHighlights {
 }
 
 export function BarsPicture(properties: Properties): JSX.Element {
-  const { layout, zoom, chosen, label, onChoose, onHover, onWhole } = properties
+  const { layout, zoom, chosen, label, request, onHover, onWhole } = properties
   const box = useRef<HTMLElement>(null)
   const sight = useViewport(box)
   const byRow = useMemo(() => barsByRow(layout), [layout])
@@ -37,11 +38,13 @@ export function BarsPicture(properties: Properties): JSX.Element {
     const room = (box.current?.clientWidth ?? sight.width) - namesWidth - rightMargin
     onWhole(Math.max(1e-4, room / layout.width))
   }, [sight.width, layout])
-  useCentredZoom(box, zoom)
   const bar = chosen === null ? undefined : byId.get(chosen)
+  useAnchoredZoom(box, zoom, bar)
   useEffect(() => {
-    if (box.current !== null && bar !== undefined) scrollTo(box.current, bar, { zoom, head })
-  }, [bar])
+    if (box.current === null || bar === undefined) return
+    scrollAcross(box.current, bar, zoom)
+    scrollDown(box.current, bar, head)
+  }, [bar, request.count])
   const at = (event: MouseEvent): number | null => {
     const frame = box.current?.getBoundingClientRect()
     if (frame === undefined) return null
@@ -66,7 +69,7 @@ export function BarsPicture(properties: Properties): JSX.Element {
           aria-label={`${layout.bars.length} bars in ${layout.rows.length} rows`}
           onClick={(event) => {
             const hit = at(event)
-            if (hit !== null) onChoose(hit)
+            if (hit !== null) request.choose(hit)
           }}
           onMouseMove={(event) => onHover(at(event))}
           onMouseLeave={() => onHover(null)}
@@ -78,27 +81,31 @@ export function BarsPicture(properties: Properties): JSX.Element {
   )
 }
 
-function scrollTo(
-  element: HTMLElement,
-  { row, from, to, item }: PlacedBar,
-  { zoom, head }: { readonly zoom: number; readonly head: number },
-): void {
+function scrollAcross(element: HTMLElement, { from, to, item }: PlacedBar, zoom: number): void {
   const [x, end] = [from * zoom, item.return === null ? from * zoom + 80 : to * zoom]
   const seen = element.clientWidth - namesWidth
-  if (x < element.scrollLeft || end > element.scrollLeft + seen) element.scrollLeft = Math.max(0, Math.min(x - 40, (x + end - seen) / 2))
+  if (x < element.scrollLeft || end > element.scrollLeft + seen) element.scrollLeft = Math.max(0, Math.min(x - 8, (x + end - seen) / 2))
+}
+
+function scrollDown(element: HTMLElement, { row }: PlacedBar, head: number): void {
   const y = row * rowHeight
   const high = element.clientHeight - head
   if (y < element.scrollTop || y + rowHeight > element.scrollTop + high) element.scrollTop = y - high / 2
 }
 
-/** Keeps the centre of the viewport fixed while zooming. */
-function useCentredZoom(box: { readonly current: HTMLElement | null }, zoom: number): void {
+/** Keeps the selected bar in view while zooming. If the user has scrolled away from it, keeps the centre of the viewport fixed instead. */
+function useAnchoredZoom(box: { readonly current: HTMLElement | null }, zoom: number, bar: PlacedBar | undefined): void {
   const last = useRef(zoom)
+  // The position is read before the new width is drawn, which may clamp it.
+  const left = last.current === zoom ? 0 : (box.current?.scrollLeft ?? 0)
   useLayoutEffect(() => {
-    const element = box.current
-    if (element === null || last.current === zoom) return
-    const half = (element.clientWidth - namesWidth) / 2
-    element.scrollLeft = ((element.scrollLeft + half) / last.current) * zoom - half
+    const [element, before] = [box.current, last.current]
     last.current = zoom
+    if (element === null || before === zoom) return
+    const seen = element.clientWidth - namesWidth
+    const isInView = bar !== undefined && bar.to * before >= left && bar.from * before <= left + seen
+    const anchor = isInView ? Math.max(0, bar.from * before - left) : seen / 2
+    element.scrollLeft = ((left + anchor) / before) * zoom - anchor
+    if (isInView) scrollAcross(element, bar, zoom)
   }, [zoom])
 }

@@ -13,9 +13,9 @@ export interface BarItem {
   /** Event indices in the history. `return` is null if the operation never returned. At equal indices, a call precedes a return. */
   readonly call: number
   readonly return: number | null
-  /** The time of the call in nanoseconds, or null if the history has no timestamps. */
-  readonly callTime: number | null
-  readonly returnTime: number | null
+  /** The time of the call for the axis: nanoseconds, the file's own text, or null if the history has no timestamps. */
+  readonly callTime: number | string | null
+  readonly returnTime: number | string | null
 }
 
 export interface PlacedBar {
@@ -51,8 +51,8 @@ interface FaultMark {
 
 export interface Tick {
   readonly x: number
-  /** The time at this tick of the axis, in nanoseconds. */
-  readonly time: number
+  /** The time at this tick of the axis, in nanoseconds or as text. */
+  readonly time: number | string
 }
 
 export interface BarLayout {

@@ -1,11 +1,32 @@
 /** Selection and hover state of a timeline, with its keys and buttons. */
 import type { JSX } from 'preact'
-import { useMemo, useState } from 'preact/hooks'
+import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
+import { usePageLocation } from '../page-location.ts'
 import { WalkButtons } from '../walk-buttons.tsx'
 import type { BarLayout } from './layout.ts'
 import { barsByRow, nearestInAdjacentRow } from './search.ts'
 
+/** The bar that the user has asked for. */
+export interface BarRequest {
+  /** The ID from the URL, which may not exist. */
+  readonly id: number | null
+  /** The number of calls of `choose`. The timeline scrolls to the selection after each, even if that has not changed. */
+  readonly count: number
+  readonly choose: (id: number) => void
+}
+
+export function useBarRequest(): BarRequest {
+  const [place, go] = usePageLocation()
+  const [count, setCount] = useState(0)
+  const choose = (operation: number): void => {
+    go({ operation })
+    setCount((before) => before + 1)
+  }
+  return { id: place.operation, count, choose }
+}
+
 export interface BarSelection {
+  readonly request: BarRequest
   readonly chosen: number | null
   /** The index of the selected bar, or 0 if there is none. */
   readonly at: number
@@ -21,18 +42,19 @@ interface Options {
   /** The bars that can be selected, in call order. */
   readonly bars: readonly { readonly id: number }[]
   readonly layout: BarLayout
-  /** The ID from the URL, which may not exist. */
-  readonly requested: number | null
+  readonly request: BarRequest
   /** The ID to select if the requested one does not exist. */
   readonly first: number | null
-  readonly choose: (id: number) => void
 }
 
-export function useBarSelection({ bars, layout, requested: asked, first, choose }: Options): BarSelection {
+export function useBarSelection({ bars, layout, request, first }: Options): BarSelection {
+  const { id: asked, choose } = request
   const [hovered, hover] = useState<number | null>(null)
   const index = useMemo(() => new Map(bars.map(({ id }, i) => [id, i])), [bars])
   const byRow = useMemo(() => barsByRow(layout), [layout])
   const chosen = asked !== null && index.has(asked) ? asked : first
+  // A resting pointer or an earlier tap must not hide the details of a new selection.
+  useLayoutEffect(() => hover(null), [chosen, request.count])
   const indexOf = (id: number | null): number => (id === null ? -1 : (index.get(id) ?? -1))
   const at = Math.max(0, indexOf(chosen))
   const toIndex = (to: number): void => {
@@ -52,7 +74,7 @@ export function useBarSelection({ bars, layout, requested: asked, first, choose 
     Home: () => toIndex(0),
     End: () => toIndex(bars.length - 1),
   }
-  return { chosen, at, count: bars.length, toIndex, shown: indexOf(hovered ?? chosen), hover, keys }
+  return { request, chosen, at, count: bars.length, toIndex, shown: indexOf(hovered ?? chosen), hover, keys }
 }
 
 interface ButtonProperties {

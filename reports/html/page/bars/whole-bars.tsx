@@ -82,7 +82,7 @@ export function PrintedBars({ items, evidence, marks, what }: PrintedProperties)
 
 interface LinesProperties extends Omit<Whole, 'what'> {
   /** The origin of the time axis, in nanoseconds. */
-  readonly since: number | null
+  readonly since: BarItem['callTime']
 }
 
 function Lines({ layout, marks, since }: LinesProperties): JSX.Element {

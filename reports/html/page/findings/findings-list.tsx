@@ -1,6 +1,7 @@
 /** The findings tab: each violation of a workload's invariant, with the events that demonstrate it. */
 import type { JSX } from 'preact'
 import type { FindingsView } from '../../document.ts'
+import { formatFileLocation } from '../../event-text.ts'
 
 export function FindingsList({ view: { note, findings, counts } }: { readonly view: FindingsView }): JSX.Element {
   return (
@@ -18,9 +19,12 @@ export function FindingsList({ view: { note, findings, counts } }: { readonly vi
             <bdi>{sentence}</bdi>
           </p>
           <ul>
-            {events.map(({ index, text }) => (
+            {events.map(({ index, text, source }) => (
               <li key={index}>
-                <span class="faint">event {index}</span>{' '}
+                <span class="faint">
+                  event {index}
+                  {source && ` (${formatFileLocation(source)}${source.time === undefined ? '' : `, time ${source.time}`})`}
+                </span>{' '}
                 <code>
                   <bdi>{text}</bdi>
                 </code>

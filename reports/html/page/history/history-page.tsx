@@ -1,15 +1,16 @@
 /** The history tab: a timeline of operations, with their order, the failing operation and the object's states. */
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
+import { plural } from '../../../../core/text/quantities.ts'
 import type { DrawnOperation, HistoryObject, HistoryView, NextCommand, ReportHeader } from '../../document.ts'
 import { virtualizationNote } from '../bars/bars.tsx'
 import { BarsFrame } from '../bars/bars-frame.tsx'
 import { type BarItem, type BarLayout, layOutBars } from '../bars/layout.ts'
 import { timeText, truncateMiddle } from '../bars/text.ts'
-import { useBarSelection } from '../bars/use-bar-choice.tsx'
+import { type BarRequest, useBarRequest, useBarSelection } from '../bars/use-bar-choice.tsx'
+import { useBarSearch } from '../bars/use-bar-search.tsx'
 import { useZoom, zoomKeys } from '../bars/zoom.tsx'
 import { NextCommands } from '../command.tsx'
-import { usePageLocation } from '../page-location.ts'
 import { useKeys } from '../use-keys.ts'
 import { VerdictPage } from '../verdict-page.tsx'
 import { OperationDetails } from './operation-details.tsx'
@@ -26,8 +27,14 @@ interface Properties {
 
 export function HistoryPage({ view, header, onStep }: Properties): JSX.Element {
   const { sentence, objects } = view
-  const [place, go] = usePageLocation()
-  const object = objects.find(({ operations }) => operations.some(({ id }) => id === place.operation)) ?? objects[0]
+  const request = useBarRequest()
+  const object = objects.find(({ operations }) => operations.some(({ id }) => id === request.id)) ?? objects[0]
+  const searched = useMemo(
+    () =>
+      objects.flatMap(({ name, operations }) => operations.map((one) => ({ ...one, text: `${one.text} ${name ?? ''} ${one.node ?? ''}` }))),
+    [objects],
+  )
+  const { field, matches } = useBarSearch(searched, request.id, request.choose)
   return (
     <VerdictPage of="history" view={view} header={header}>
       {objects.length > 1 && object !== undefined && (
@@ -38,18 +45,19 @@ export function HistoryPage({ view, header, onStep }: Properties): JSX.Element {
               value={String(objects.indexOf(object))}
               onChange={(event) => {
                 const next = objects[Number(event.currentTarget.value)]
-                if (next !== undefined) go({ operation: defaultSelection(next) })
+                if (next !== undefined) request.choose(defaultSelection(next) ?? 0)
               }}
             >
               {objects.map((one, i) => (
                 <option key={String(one.name)} value={String(i)}>
-                  {`${one.failing === null ? '' : '✗ '}${one.name ?? '(none)'} · ${one.operations.length} operations`}
+                  {`${one.failing === null ? '' : '✗ '}${one.name ?? '(none)'} · ${plural(one.operations.length, 'operation')}`}
                 </option>
               ))}
             </select>
           </label>
         </p>
       )}
+      {field}
       {object === undefined ? (
         <NextCommands next={header.opening?.next ?? []} />
       ) : (
@@ -58,8 +66,8 @@ export function HistoryPage({ view, header, onStep }: Properties): JSX.Element {
           object={object}
           name={`${header.title} ${view.level}${object.name === null ? '' : ` ${object.name}`}`}
           title={`${header.title}${object.name === null ? '' : `, key ${object.name}`}: ${sentence}`}
-          chosen={place.operation}
-          onChoose={(operation) => go({ operation })}
+          request={request}
+          matches={matches}
           onStep={onStep}
           next={header.opening?.next ?? []}
         />
@@ -78,21 +86,22 @@ interface ObjectProperties {
   /** The file name of an exported image. */
   readonly name: string
   readonly title: string
-  readonly chosen: number | null
-  readonly onChoose: (id: number) => void
+  readonly request: BarRequest
+  readonly matches: ReadonlySet<number>
   readonly onStep: Properties['onStep']
   readonly next: readonly NextCommand[]
 }
 
-function ObjectPicture({ object, name, title, chosen: asked, onChoose, onStep, next: commands }: ObjectProperties): JSX.Element {
+function ObjectPicture({ object, name, title, request, matches, onStep, next: commands }: ObjectProperties): JSX.Element {
   const { operations, order, failing, gap } = object
+  const { choose: onChoose } = request
   const items = useMemo(() => itemsOf(object), [object])
   const inOrderIds = useMemo(() => order?.places.map(({ id }) => id) ?? [], [order])
   const layout = useMemo(() => layOutBars(items, object), [items, object])
   const zoom = useZoom(layout.width)
   const position = useMemo(() => new Map(inOrderIds.map((id, i) => [id, i])), [inOrderIds])
   const core = useMemo(() => new Set(operations.flatMap(({ id, isCore }) => (isCore ? [id] : []))), [operations])
-  const choice = useBarSelection({ bars: operations, layout, requested: asked, first: defaultSelection(object), choose: onChoose })
+  const choice = useBarSelection({ bars: operations, layout, request, first: defaultSelection(object) })
   const { chosen, at } = choice
   const inOrder = (by: 1 | -1): void => {
     const own = chosen === null ? undefined : position.get(chosen)
@@ -116,7 +125,7 @@ function ObjectPicture({ object, name, title, chosen: asked, onChoose, onStep, n
     ...zoomKeys(zoom),
   })
   const shown = operations[choice.shown]
-  const marks = { chosen, core, failing, gap }
+  const marks = { chosen, core, matches, failing, gap }
   return (
     <BarsFrame
       what="operation"
@@ -126,13 +135,12 @@ function ObjectPicture({ object, name, title, chosen: asked, onChoose, onStep, n
       marks={marks}
       zoom={zoom}
       choice={choice}
-      onChoose={onChoose}
       label="timeline of operations"
       saved={{ name, title }}
       buttons={
         <>
           {failing !== null && (
-            <button type="button" title="v" disabled={chosen === failing} onClick={toFailing}>
+            <button type="button" title="v" onClick={toFailing}>
               ✗ violation
             </button>
           )}
@@ -173,14 +181,14 @@ function ObjectPicture({ object, name, title, chosen: asked, onChoose, onStep, n
 }
 
 function itemsOf({ operations, failing }: HistoryObject): readonly BarItem[] {
-  return operations.map(({ id, process, node, text, call, return: end, callTime, returnTime, steps }) => ({
+  return operations.map(({ id, process, node, text, call, return: end, callTime, returnTime, steps, sources }) => ({
     id,
     process,
     label: `${id === failing ? '✗ ' : ''}${truncateMiddle(text, labelMax)}${node === undefined ? '' : ` @${truncateMiddle(node, 16)}`}${steps === undefined ? '' : ` (${stepsText(steps)})`}`,
     call,
     return: end,
-    callTime,
-    returnTime,
+    callTime: callTime ?? sources?.call.time ?? null,
+    returnTime: returnTime ?? sources?.return?.time ?? null,
   }))
 }
 

@@ -1,6 +1,7 @@
 /** The details panel of an operation: its process, times, position in the order and surrounding states. */
 import type { ComponentChildren, JSX } from 'preact'
 import type { DrawnOperation, HistoryObject, OrderEntry } from '../../document.ts'
+import { EventPlace } from '../bars/event-place.tsx'
 import { timeText } from '../bars/text.ts'
 
 interface Properties {
@@ -13,25 +14,17 @@ interface Properties {
 }
 
 export function OperationDetails({ operation, object, place, onStep }: Properties): JSX.Element {
-  const { id, text, process, node, call, return: end, callTime, returnTime, isCore, steps } = operation
+  const { id, text, process, node, callTime, returnTime, isCore } = operation
   const { order, failing, possible, results, actor = 'process' } = object
   const isFailing = id === failing
   const got = isFailing ? results : null
-  const describeEvent = (index: number, time: number | null, step: number | null = null): ComponentChildren =>
-    step === null ? (
-      `event ${index}${time === null ? '' : `, at ${timeText(time)}`}`
-    ) : (
-      <button type="button" title="show it in the trace" onClick={() => onStep(step)}>
-        step {step}
-      </button>
-    )
   const rows: readonly (readonly [name: string, value: ComponentChildren, isWrong?: boolean])[] = [
     ...(got === null ? [] : [['returned', got.got, true] as const, ['possible', got.possible.join(' or ') || 'nothing'] as const]),
     ...(isFailing && got === null && possible.length > 0 ? [['possible state', possible.join(' or ')] as const] : []),
     ['by', `${actor} ${process}`],
     ...(node === undefined ? [] : [['node', node] as const]),
-    ['from', describeEvent(call, callTime, steps?.call)],
-    ['to', end === null ? 'never returned' : describeEvent(end, returnTime, steps?.return)],
+    ['from', <EventPlace key="call" bar={operation} end="call" elapsed={callTime} onStep={onStep} />],
+    ['to', <EventPlace key="return" bar={operation} end="return" elapsed={returnTime} onStep={onStep} />],
     ...(callTime === null || returnTime === null ? [] : [['took', timeText(returnTime - callTime)] as const]),
     ...(order === null || isFailing
       ? []

@@ -51,7 +51,7 @@ function VerdictGrid({ table }: { readonly table: TableDocument }): JSX.Element 
           <bdi>{about}</bdi>
         </h1>
         <p class="rule">
-          Computed by {cost}. Underlined results link to a trace; the others hold in every reachable state
+          Computed by {cost}. Underlined results link to a trace; the others hold in every reachable state of the model
           {cells.some(({ word }) => word.startsWith('?')) && ', except those with a question mark, which are undecided'}.
         </p>
         <Warnings warnings={table.warnings} />

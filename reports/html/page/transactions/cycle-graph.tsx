@@ -1,11 +1,11 @@
-/** Draws a dependency cycle, with a box per transaction and an arrow per dependency. Edges of the proof are thick. */
+/** Draws a dependency cycle, with a box per transaction and an arrow per dependency. If the circle is too wide, it is a column. */
 import type { JSX } from 'preact'
-import { useMemo } from 'preact/hooks'
+import { useMemo, useRef } from 'preact/hooks'
 import type { TransactionBar } from '../../document.ts'
 import { fitToWidth, textPixels } from '../bars/text.ts'
+import { useViewport } from '../bars/viewport.ts'
 import { SavePicture } from '../picture/save-picture.tsx'
-import { Scrolled } from '../scrolled.tsx'
-import { type Arrow, type Box, layOutOnCircle, routeArrows } from './graph-layout.ts'
+import { type Arrow, type Box, detourWidth, layOutInColumn, layOutOnCircle, routeArrows, routeInColumn } from './graph-layout.ts'
 import { edgeClass, edgeName, headOf, type NumberedEdge, type ProofProperties } from './proof-picture.ts'
 
 const line = 18
@@ -17,15 +17,16 @@ const margin = 60
 type PictureProperties = Omit<ProofProperties, 'name' | 'title'>
 
 export function CycleGraph({ name, title, ...properties }: ProofProperties): JSX.Element {
-  const { transactions, edges } = properties
-  const graph = useMemo(() => graphOf(transactions, edges), [transactions, edges])
-  const { width, height } = graph.frame
-  const drawing = { width, height, part: null, draw: () => <Cycle {...properties} graph={graph} /> }
+  const { transactions, edges, actor } = properties
+  const box = useRef<HTMLDivElement>(null)
+  const { width: room } = useViewport(box)
+  const circle = useMemo(() => graphOf(transactions, edges, actor, null), [transactions, edges, actor])
+  const { width, height } = circle.frame
+  const graph = width <= room ? circle : graphOf(transactions, edges, actor, room)
+  const drawing = { width, height, part: null, draw: () => <Cycle {...properties} graph={circle} /> }
   return (
-    <div class="cycle-place">
-      <Scrolled label="dependency graph">
-        <Cycle {...properties} graph={graph} />
-      </Scrolled>
+    <div ref={box}>
+      <Cycle {...properties} graph={graph} />
       <SavePicture name={`${name} cycle`} title={title} style="cycle" drawings={[drawing]} />
     </div>
   )
@@ -35,20 +36,28 @@ interface Graph {
   readonly boxes: readonly Box[]
   readonly curves: readonly Arrow[]
   readonly frame: Box
+  /** The widest text of an edge's label, in pixels. */
+  readonly labelMax: number
 }
 
-function graphOf(transactions: readonly TransactionBar[], edges: readonly NumberedEdge[]): Graph {
-  const boxes = layOutOnCircle(transactions.map(sizeOf))
+/** @param room the width of a column of transactions, or null for a circle */
+function graphOf(transactions: readonly TransactionBar[], edges: readonly NumberedEdge[], actor: string, room: number | null): Graph {
+  const sizes = transactions.map((transaction) => sizeOf(transaction, actor))
   const index = new Map(transactions.map(({ id }, i) => [id, i]))
-  const curves = routeArrows(
-    boxes,
-    edges.map(({ from, to }) => ({ from: index.get(from) ?? 0, to: index.get(to) ?? 0 })),
-  )
-  return { boxes, curves, frame: frameOf(boxes, curves) }
+  const ends = edges.map(({ from, to }) => ({ from: index.get(from) ?? 0, to: index.get(to) ?? 0 }))
+  if (room === null) {
+    const boxes = layOutOnCircle(sizes)
+    const curves = routeArrows(boxes, ends)
+    return { boxes, curves, frame: frameOf(boxes, curves), labelMax: 200 }
+  }
+  const boxes = layOutInColumn(sizes, room - 4)
+  const { y = 0, width = 0, height = 0 } = boxes.at(-1) ?? {}
+  const frame = { x: -width / 2 - 2, y: -2, width: width + detourWidth + 4, height: y + height / 2 + 4 }
+  return { boxes, curves: routeInColumn(boxes, ends), frame, labelMax: detourWidth - 14 }
 }
 
-function Cycle({ transactions, edges, edge, onEdge, graph }: PictureProperties & { readonly graph: Graph }): JSX.Element {
-  const { boxes, curves, frame } = graph
+function Cycle({ actor, transactions, edges, edge, onEdge, graph }: PictureProperties & { readonly graph: Graph }): JSX.Element {
+  const { boxes, curves, frame, labelMax } = graph
   const chosen = edges.find(({ index }) => index === edge)
   const marked = ({ id }: TransactionBar): ReadonlySet<number | null> =>
     new Set(
@@ -73,40 +82,49 @@ function Cycle({ transactions, edges, edge, onEdge, graph }: PictureProperties &
         <BoxPicture
           key={transaction.id}
           transaction={transaction}
+          head={headOf(transaction, actor)}
           box={boxes[i]}
           marked={marked(transaction)}
           isChosen={chosen !== undefined && (chosen.from === transaction.id || chosen.to === transaction.id)}
         />
       ))}
       {edges.map((one, i) => (
-        <EdgeLabel key={one.index} edge={one} curve={curves[i]} isChosen={one === chosen} onChoose={() => onEdge(one.index)} />
+        <EdgeLabel
+          key={one.index}
+          labelMax={labelMax}
+          edge={one}
+          curve={curves[i]}
+          isChosen={one === chosen}
+          onChoose={() => onEdge(one.index)}
+        />
       ))}
     </svg>
   )
 }
 
-function sizeOf(transaction: TransactionBar): { readonly width: number; readonly height: number } {
-  const widest = Math.max(...[headOf(transaction), ...transaction.operations.map((operation) => mark + operation)].map(textPixels))
+function sizeOf(transaction: TransactionBar, actor: string): { readonly width: number; readonly height: number } {
+  const widest = Math.max(...[headOf(transaction, actor), ...transaction.operations.map((operation) => mark + operation)].map(textPixels))
   return { width: Math.min(widthMax, widest + 24), height: line * (transaction.operations.length + 1) + 12 }
 }
 
 interface BoxProperties {
   readonly transaction: TransactionBar
+  readonly head: string
   readonly box: Box | undefined
   /** The indices of the operations to highlight. */
   readonly marked: ReadonlySet<number | null>
   readonly isChosen: boolean
 }
 
-function BoxPicture({ transaction, box, marked, isChosen }: BoxProperties): JSX.Element | null {
+function BoxPicture({ transaction, head, box, marked, isChosen }: BoxProperties): JSX.Element | null {
   if (box === undefined) return null
   const [left, top] = [box.x - box.width / 2, box.y - box.height / 2]
   return (
     <g class={`transaction${isChosen ? ' chosen' : ''}`}>
       <rect class="frame" x={left} y={top} width={box.width} height={box.height} rx="5" />
       <text class="head" x={left + 12} y={top + 18}>
-        {fitToWidth(headOf(transaction), box.width - 20)}
-        <title>{headOf(transaction)}</title>
+        {fitToWidth(head, box.width - 20)}
+        <title>{head}</title>
       </text>
       {transaction.operations.map((operation, i) => (
         <g key={`${i} ${operation}`} class={marked.has(i) ? 'marked' : ''}>
@@ -145,9 +163,9 @@ function EdgePicture({ edge, curve, isChosen, onChoose }: EdgeProperties): JSX.E
   )
 }
 
-function EdgeLabel({ edge, curve, isChosen, onChoose }: EdgeProperties): JSX.Element | null {
+function EdgeLabel({ edge, curve, isChosen, onChoose, labelMax }: EdgeProperties & Pick<Graph, 'labelMax'>): JSX.Element | null {
   if (curve === undefined) return null
-  const label = fitToWidth(`${edge.number}  ${edgeName(edge)}`, 200)
+  const label = fitToWidth(`${edge.number} ${edgeName(edge)}`, labelMax)
   const width = textPixels(label) + 12
   const { x, y } = curve.middle
   return (

@@ -1,4 +1,4 @@
-/** Lays out transaction boxes on a circle without overlap, and curves parallel edges apart. */
+/** Lays out transaction boxes on a circle or in a column without overlap, and curves parallel edges apart. */
 
 export interface Box {
   /** The centre. */
@@ -48,6 +48,30 @@ export function layOutOnCircle(sizes: readonly Size[]): readonly Box[] {
     return { x: radius * Math.cos(angle), y: radius * Math.sin(angle), width, height }
   })
   return count <= circleMax ? round : compressCircle(round)
+}
+
+/** The room at the right of a column for the edges that pass other boxes, and for their labels. */
+export const detourWidth = 84
+
+/** Places boxes below each other, with the same width, so that they and their edges are at most `room` pixels wide. */
+export function layOutInColumn(sizes: readonly Size[], room: number): readonly Box[] {
+  const width = Math.min(room - detourWidth, Math.max(...sizes.map((size) => size.width)))
+  let top = 0
+  return sizes.map(({ height }) => {
+    top += height + gapY
+    return { x: 0, y: top - gapY - height / 2, width, height }
+  })
+}
+
+/** Like `routeArrows`, for a column. An edge between boxes that are not neighbours passes the others on the right. */
+export function routeInColumn(boxes: readonly Box[], edges: readonly { readonly from: number; readonly to: number }[]): readonly Arrow[] {
+  return routeArrows(boxes, edges).map((arrow, i) => {
+    const { from = 0, to = 0 } = edges[i] ?? {}
+    if (Math.abs(from - to) === 1) return arrow
+    const [start, end] = [boxes[from], boxes[to]].map((box) => ({ x: (box?.width ?? 0) / 2, y: box?.y ?? 0 })) as [Point, Point]
+    const bend = { x: start.x + detourWidth, y: (start.y + end.y) / 2 }
+    return { from: start, bend, to: end, middle: onCurve(start, bend, end, from < to ? 0.4 : 0.5) }
+  })
 }
 
 /** Scales the circle down to the smallest ellipse in which the boxes stay apart. */

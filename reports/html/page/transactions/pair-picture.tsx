@@ -77,7 +77,7 @@ function bottomOf({ lines }: TransactionColumn): number {
 
 type PairProperties = Omit<ProofProperties, 'name' | 'title'> & { readonly layout: PairLayout }
 
-function Pair({ transactions, edges, edge, onEdge, layout }: PairProperties): JSX.Element {
+function Pair({ actor, transactions, edges, edge, onEdge, layout }: PairProperties): JSX.Element {
   const { columns, columnWidth, width, height } = layout
   const between = edges.filter(({ from, to }) => [from, to].every((id) => transactions.some((one) => one.id === id)))
   return (
@@ -89,7 +89,7 @@ function Pair({ transactions, edges, edge, onEdge, layout }: PairProperties): JS
       aria-label="two transactions, and why each must come first; the adjacent list has the same information"
     >
       {transactions.map((transaction, i) => (
-        <ColumnPicture key={transaction.id} transaction={transaction} column={columns[i]} width={columnWidth} edges={edges} />
+        <ColumnPicture key={transaction.id} actor={actor} transaction={transaction} column={columns[i]} width={columnWidth} edges={edges} />
       ))}
       {between.map((one) => (
         <ArrowPicture
@@ -104,13 +104,13 @@ function Pair({ transactions, edges, edge, onEdge, layout }: PairProperties): JS
   )
 }
 
-interface ColumnProperties extends Pick<ProofProperties, 'edges'> {
+interface ColumnProperties extends Pick<ProofProperties, 'edges' | 'actor'> {
   readonly transaction: TransactionBar
   readonly column: TransactionColumn | undefined
   readonly width: number
 }
 
-function ColumnPicture({ transaction, column, width, edges }: ColumnProperties): JSX.Element | null {
+function ColumnPicture({ actor, transaction, column, width, edges }: ColumnProperties): JSX.Element | null {
   if (column === undefined) return null
   const { x, lines } = column
   const isMarked = (i: number): boolean =>
@@ -122,8 +122,8 @@ function ColumnPicture({ transaction, column, width, edges }: ColumnProperties):
   return (
     <g class="transaction">
       <text class="head" x={x + 2} y={20}>
-        {fitToWidth(headOf(transaction), width)}
-        <title>{headOf(transaction)}</title>
+        {fitToWidth(headOf(transaction, actor), width)}
+        <title>{headOf(transaction, actor)}</title>
       </text>
       {lines.map(({ y, height, texts }, i) => (
         <g key={y} class={isMarked(i) ? 'marked' : ''}>

@@ -8,6 +8,8 @@ export interface NumberedEdge extends DependencyEdge {
 }
 
 export interface ProofProperties {
+  /** What runs the transactions, such as `process`. */
+  readonly actor: string
   readonly transactions: readonly TransactionBar[]
   readonly edges: readonly NumberedEdge[]
   /** The index of the selected edge. */
@@ -18,8 +20,9 @@ export interface ProofProperties {
   readonly title: string
 }
 
-export function headOf({ name, process, status }: TransactionBar): string {
-  return `${name ?? '?'} · process ${process}${status === 'committed' ? '' : `, ${status}`}`
+export function headOf({ name, process, status }: TransactionBar, actor: string): string {
+  const owner = actor === 'transaction' && name === `T${process}` ? '' : ` · ${actor} ${process}`
+  return `${name ?? '?'}${owner}${status === 'committed' ? '' : `, ${status}`}`
 }
 
 /** Returns a label such as `rw x` or `real-time`. */

@@ -4,9 +4,11 @@ import { useMemo } from 'preact/hooks'
 import type { ReportHeader, TransactionBar, TransactionsView } from '../../document.ts'
 import { virtualizationNote } from '../bars/bars.tsx'
 import { BarsFrame } from '../bars/bars-frame.tsx'
+import { EventPlace } from '../bars/event-place.tsx'
 import { type BarItem, layOutBars, noEvidence } from '../bars/layout.ts'
 import { truncateMiddle } from '../bars/text.ts'
-import { useBarSelection } from '../bars/use-bar-choice.tsx'
+import { useBarRequest, useBarSelection } from '../bars/use-bar-choice.tsx'
+import { useBarSearch } from '../bars/use-bar-search.tsx'
 import { useZoom, zoomKeys } from '../bars/zoom.tsx'
 import { NextCommands } from '../command.tsx'
 import { usePageLocation } from '../page-location.ts'
@@ -22,9 +24,11 @@ const labelMax = 48
 interface Properties {
   readonly view: TransactionsView
   readonly header: ReportHeader
+  /** Opens the report's trace after a step. */
+  readonly onStep: (step: number) => void
 }
 
-export function TransactionsPage({ view, header }: Properties): JSX.Element {
+export function TransactionsPage({ view, header, onStep }: Properties): JSX.Element {
   const { happened, sentence, explanation, edges } = view
   const [place, go] = usePageLocation()
   const edge = place.edge !== null && place.edge < edges.length ? place.edge : null
@@ -53,12 +57,13 @@ export function TransactionsPage({ view, header }: Properties): JSX.Element {
         above={
           shown.length > 0 && (
             <section class="drawing" aria-label="conflicting transactions">
-              <Picture {...saved} transactions={shown} edges={drawn} edge={edge} onEdge={toEdge} />
+              <Picture {...saved} actor={view.actor} transactions={shown} edges={drawn} edge={edge} onEdge={toEdge} />
             </section>
           )
         }
         why={explanation.length > 0 && <ProofText view={view} edges={numbered} edge={edge} onEdge={toEdge} />}
         next={next}
+        onStep={onStep}
       />
     </VerdictPage>
   )
@@ -93,8 +98,7 @@ function proofTransactions({ transactions, edges }: TransactionsView): readonly 
   return [...new Set([...round, ...named])].flatMap((id) => byId.get(id) ?? [])
 }
 
-interface TimelineProperties {
-  readonly view: TransactionsView
+interface TimelineProperties extends Omit<Properties, 'header'> {
   readonly edge: number | null
   /** The file name of an exported image. */
   readonly name: string
@@ -107,7 +111,7 @@ interface TimelineProperties {
 }
 
 function Timeline({
-  view: { transactions, edges, hasTimes, faults },
+  view: { transactions, edges, hasTimes, faults, actor },
   edge,
   first,
   name,
@@ -115,10 +119,11 @@ function Timeline({
   above,
   why,
   next,
+  onStep,
 }: TimelineProperties): JSX.Element {
-  const [place, go] = usePageLocation()
+  const request = useBarRequest()
   const items = useMemo(() => transactions.map(itemOf), [transactions])
-  const evidence = useMemo(() => ({ ...noEvidence, ...(faults && { faults }) }), [faults])
+  const evidence = useMemo(() => ({ ...noEvidence, actor, ...(faults && { faults }) }), [actor, faults])
   const layout = useMemo(() => layOutBars(items, evidence), [items, evidence])
   const zoom = useZoom(layout.width)
   const chosenEdge = edge === null ? undefined : edges[edge]
@@ -129,11 +134,15 @@ function Timeline({
       ),
     [transactions, chosenEdge],
   )
-  const choose = (operation: number): void => go({ operation })
-  const choice = useBarSelection({ bars: transactions, layout, requested: place.operation, first, choose })
+  const choice = useBarSelection({ bars: transactions, layout, request, first })
+  const searched = useMemo(
+    () => transactions.map((one) => ({ ...one, text: [one.name, one.status, ...(one.whole ?? one.operations)].join(' ') })),
+    [transactions],
+  )
+  const { field, matches } = useBarSearch(searched, choice.chosen, request.choose)
   useKeys({ ...choice.keys, ...zoomKeys(zoom) })
   const shown = transactions[choice.shown]
-  const marks = { chosen: choice.chosen, core, failing: null, gap: null }
+  const marks = { chosen: choice.chosen, core, matches, failing: null, gap: null }
   return (
     <BarsFrame
       what="transaction"
@@ -143,14 +152,14 @@ function Timeline({
       marks={marks}
       zoom={zoom}
       choice={choice}
-      onChoose={choose}
+      search={field}
       label="timeline of transactions"
       saved={{ name: `${name} in time`, title }}
       above={above}
       details={
         <>
           {why}
-          {shown !== undefined && <TransactionDetails transaction={shown} hasTimes={hasTimes} />}
+          {shown !== undefined && <TransactionDetails transaction={shown} hasTimes={hasTimes} actor={actor} onStep={onStep} />}
           {next}
         </>
       }
@@ -167,7 +176,7 @@ function Timeline({
   )
 }
 
-function itemOf({ id, name, process, operations, status, call, return: end }: TransactionBar): BarItem {
+function itemOf({ id, name, process, operations, status, call, return: end, sources }: TransactionBar): BarItem {
   const fate = status === 'committed' ? '' : ` (${status})`
   return {
     id,
@@ -175,29 +184,47 @@ function itemOf({ id, name, process, operations, status, call, return: end }: Tr
     label: `${name === null ? '' : `${name}: `}${truncateMiddle(operations.join(', ') || 'nothing', labelMax)}${fate}`,
     call,
     return: end,
-    callTime: null,
-    returnTime: null,
+    callTime: sources?.call.time ?? null,
+    returnTime: sources?.return?.time ?? null,
   }
 }
 
-interface DetailsProperties {
+interface DetailsProperties extends Pick<TransactionsView, 'hasTimes' | 'actor'>, Pick<Properties, 'onStep'> {
   readonly transaction: TransactionBar
-  readonly hasTimes: boolean
 }
 
-function TransactionDetails({ transaction, hasTimes }: DetailsProperties): JSX.Element {
-  const { name, process, operations, whole = operations, status, call, return: end } = transaction
+function TransactionDetails({ transaction, hasTimes, actor, onStep }: DetailsProperties): JSX.Element {
+  const { name, process, operations, whole = operations, status, sources, isInferred } = transaction
+  const ends =
+    hasTimes && !isInferred
+      ? ([
+          ['from', 'call'],
+          ['to', 'return'],
+        ] as const)
+      : sources
+        ? ([['at', 'call']] as const)
+        : []
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable (WCAG 2.1.1)
     <section class="beside details" tabIndex={0} aria-label="transaction">
       <div role="status">
         <h2>
-          {name ?? 'Transaction'} <span class="faint">of process {process}</span>
+          {name ?? 'Transaction'}{' '}
+          <span class="faint">
+            · {actor} {process}
+          </span>
         </h2>
-        <p>
-          {status}
-          {hasTimes && `; from event ${call}${end === null ? ', never returned' : ` to event ${end}`}`}
-        </p>
+        <p>{status}</p>
+        <dl>
+          {ends.map(([label, end]) => (
+            <div key={end}>
+              <dt>{label}</dt>
+              <dd>
+                <EventPlace bar={transaction} end={end} onStep={onStep} />
+              </dd>
+            </div>
+          ))}
+        </dl>
         <ol class="steps">
           {whole.map((operation, i) => (
             <li key={`${i} ${operation}`}>
