@@ -176,14 +176,11 @@ describe('a product', () => {
     expect(await runCli(toCheckArguments(configuration))).toMatchObject({ status: 2, stderr: expect.stringContaining(message) })
   })
 
-  it.each([['--bug', 'x'], ['--html', 'x.html'], ['--table'], ['--strategy', 'dfs'], ['--watch']])(
-    'rejects the option %s',
-    async (...flags) => {
-      const { status, stderr } = await runCli(['check', 'redis', ...flags])
-      expect(status).toBe(2)
-      expect(stderr).toContain(`${flags[0]} cannot be combined with a product`)
-    },
-  )
+  it.each([['--bug', 'x'], ['--table'], ['--strategy', 'dfs'], ['--watch']])('rejects the option %s', async (...flags) => {
+    const { status, stderr } = await runCli(['check', 'redis', ...flags])
+    expect(status).toBe(2)
+    expect(stderr).toContain(`${flags[0]} cannot be combined with a product`)
+  })
 
   it('rejects a guarantee that it cannot check with the given settings', async () => {
     const args = [...toCheckArguments(['mongodb', 'w=1', 'readConcern=majority']), '--property', 'readYourWrites']
@@ -202,4 +199,35 @@ it.each([
   const run = await runCli(['check', product, ...settings, '--property', name, '--json'])
   expect(JSON.parse(run.stdout).guarantees).toMatchObject([{ answer, sentence: expect.stringMatching(sentence) }])
   expect(run.status).toBe(status)
+})
+
+describe('the HTML report of a product', { tags: 'slow' }, () => {
+  async function generatePage(...flags: readonly string[]): Promise<{ readonly status: number; readonly data: unknown }> {
+    const { status, stdout } = await runCli(['check', 'postgres', ...flags, '--html', '-'], { cwd })
+    expect(stdout).toMatch(/^<!doctype html>/)
+    return { status, data: JSON.parse(/id="data"[^>]*>(.*?)<\/script>/s.exec(stdout)?.[1] ?? '') }
+  }
+
+  it('is the counterexample of one row, with its settings and its cycle', async () => {
+    const about = [expect.stringContaining('noWriteSkew'), expect.stringContaining("transaction_isolation='read committed'")]
+    expect(await generatePage('--property', 'noWriteSkew')).toMatchObject({
+      status: 1,
+      data: { header: { title: 'postgresql', opening: { about } }, views: [{ kind: 'trace' }, { kind: 'transactions' }] },
+    })
+  })
+
+  it('is a table for several rows, in which each "no" links to its counterexample', async () => {
+    const { data } = await generatePage('--property', 'noDirtyRead', '--property', 'noLostUpdate')
+    expect(data).toMatchObject({
+      cells: [
+        { row: 'noDirtyRead', word: 'yes', report: null },
+        { row: 'noLostUpdate', word: 'no; holds only if one UPDATE both reads and writes the row', report: 0 },
+      ],
+      reports: [{ views: [{ kind: 'trace' }, { happened: expect.stringContaining('lost update') }] }],
+    })
+  })
+
+  it('is a table for a row that holds', async () => {
+    expect(await generatePage('--property', 'noDirtyRead')).toMatchObject({ status: 0, data: { cells: [{ word: 'yes' }], reports: [] } })
+  })
 })

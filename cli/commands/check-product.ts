@@ -12,11 +12,20 @@ import { loadProduct } from '../../models/by-name.ts'
 import type { Configuration, Product, ProductGuarantee } from '../../models/products/product.ts'
 import { resolveSettings } from '../../models/products/settings.ts'
 import { requireWitness } from '../../models/products/witnesses.ts'
+import { type Replay, replay } from '../../traces/document/replay.ts'
 import { showTrace } from '../../traces/drawing/show.ts'
 import { clock, type Io, type TextOutputOptions } from '../io.ts'
 import { type LoadedModel, loadBundledModel } from '../loading/load-model.ts'
 import { toPortableCommand } from '../output/command-text.ts'
-import { requireWritableFolder, validateTraceNames } from '../output/files.ts'
+import {
+  type OutputFile,
+  redirectForOutputs,
+  requireWritableFolder,
+  saveHtml,
+  validateOutputs,
+  validateTraceNames,
+} from '../output/files.ts'
+import { commandsAfterCheck } from '../output/next-commands.ts'
 import { formatProductReport, type GuaranteeReport, type ProductReport } from '../output/product-text.ts'
 import { createCommandProgress } from '../output/progress.ts'
 import { type CheckRequest, reproduceCommand } from '../output/reproduce.ts'
@@ -28,6 +37,7 @@ import { type SavedTraces, saveTrace } from './trace-file.ts'
 interface ProductCommandOptions extends Omit<TableCommandOptions, 'markdown'> {
   /** The warnings about the command line. */
   readonly warnings: readonly string[]
+  readonly html?: string
 }
 
 interface CheckedGuarantee {
@@ -41,14 +51,24 @@ interface CheckedGuarantee {
  * Prints the table of a product. As with other tables, a "no" is an answer and not a failure, unless the request names that guarantee.
  * @param request its `model` is the product's name, its `constants` are settings, and its `properties` are guarantees
  */
-export async function checkProduct(request: CheckRequest, options: ProductCommandOptions, io: Io): Promise<number> {
+export async function checkProduct(request: CheckRequest, options: ProductCommandOptions, baseIo: Io): Promise<number> {
   const { properties = [], out } = request
+  const { html, json } = options
+  const writes: readonly OutputFile[] = [['--html', html, 'report']]
+  validateOutputs(writes, [], baseIo.cwd)
+  const io = redirectForOutputs(baseIo, writes, json)
   const { report, checked, isInterrupted } = await decideProduct(request, options, io)
   const { written, failure }: SavedTraces = out === undefined ? { written: [] } : saveCounterexamples(checked, out, io)
   const saved = out === undefined ? '' : formatSavedTraces(written, out)
   const formatText = (printing: TextOutputOptions): string =>
     formatProductReport(report, printing, properties.length === 0 ? undefined : drawCounterexamples(checked, printing)) + saved
-  return reportResult({ ...report, isInterrupted, document: report, formatText, failure }, options, io)
+  const save = async (): Promise<void> => {
+    if (html === undefined) return
+    const { renderProductPage } = await import('../output/product-page.ts')
+    const next = commandsAfterCheck({ request, isFound: false, saved: undefined, html })
+    saveHtml(renderProductPage(report, replayCounterexamples(checked), next), html, json, io)
+  }
+  return reportResult({ ...report, isInterrupted, document: report, formatText, save, failure }, options, io)
 }
 
 /** Runs the searches for the guarantees of a product. The request is that of `checkProduct`. */
@@ -198,6 +218,16 @@ function drawCounterexamples(checked: readonly CheckedGuarantee[], printing: Tex
     checked.flatMap(({ guarantee, loaded, checks }) => {
       const { trace, part = null } = findDecisive(checks) ?? {}
       return trace ? [[guarantee.name, showTrace(loaded.model, { ...trace, part }, { ...printing, title: false })] as const] : []
+    }),
+  )
+}
+
+/** Returns the replay of each guarantee's counterexample, by the guarantee's name. */
+function replayCounterexamples(checked: readonly CheckedGuarantee[]): ReadonlyMap<string, Replay> {
+  return new Map(
+    checked.flatMap(({ guarantee, loaded, checks }) => {
+      const { trace, part = null } = findDecisive(checks) ?? {}
+      return trace ? [[guarantee.name, replay(loaded.model, { ...trace, part })] as const] : []
     }),
   )
 }

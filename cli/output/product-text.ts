@@ -112,8 +112,13 @@ function formatParagraph(label: string, text: string, width: number): StyledText
 }
 
 function formatHeading({ product, title, settings }: ProductReport, width: number): StyledText[] {
-  const assignments = Object.entries(settings).flatMap(([name, value]) => (value === '' ? [] : [`${name}=${shellQuote(value)}`]))
-  return [...formatParagraph(product, title, width), ...formatParagraph('settings', assignments.join(' '), width)]
+  return [...formatParagraph(product, title, width), ...formatParagraph('settings', formatSettings(settings), width)]
+}
+
+export function formatSettings(settings: ProductReport['settings']): string {
+  return Object.entries(settings)
+    .flatMap(([name, value]) => (value === '' ? [] : [`${name}=${shellQuote(value)}`]))
+    .join(' ')
 }
 
 function formatAssumptions({ assumptions, limits }: ProductReport, width: number, moreLimits: readonly string[] = []): StyledText[] {
@@ -124,7 +129,7 @@ function formatAssumptions({ assumptions, limits }: ProductReport, width: number
   ]
 }
 
-function describeBasis(searches: number, distinct: number): string {
+export function describeBasis(searches: number, distinct: number): string {
   const effort = `${plural(searches, 'search', 'searches')} (${plural(distinct, 'state')})`
   return `The answers come from ${effort} of models with a few clients and faults, not from tests of the product.`
 }
