@@ -122,7 +122,7 @@ describe.skipIf(browserProgram === null)(`printed reports${browserProgram === nu
         await expect.poll(() => page.locator('.history').textContent()).toContain('Of 6,000 operations, 2,001 to 4,000 are printed')
         await expect.poll(() => page.locator('.printed .bar.chosen').count()).toBeGreaterThan(0)
         // Times are relative to the whole history, in which operation 2,000 is called at 2 ms.
-        await expect.poll(() => page.locator('.printed .axis').nth(2).textContent()).toBe('2 ms')
+        await expect.poll(() => page.locator('.printed .axis').nth(2).textContent()).toBe('+2 ms')
       },
       '#view=0&operation=3000',
     )

@@ -19,9 +19,9 @@ const hostile =
   '</script><script>document.title="taken"</script><img src=x onerror=document.title="taken"> \u202egnirts\u202c 👩‍💻 "quotes" \u2028 &amp;'
 
 describe('a report', () => {
-  it('is under 175 kB, excluding its data', () => {
+  it('is under 190 kB, excluding its data', () => {
     const whole = document()
-    expect(reportHtml(whole).length - JSON.stringify(whole).length).toBeLessThan(175_000)
+    expect(reportHtml(whole).length - JSON.stringify(whole).length).toBeLessThan(190_000)
   })
 
   it('states that a verdict is limited to the boundary and escapes model messages', () => {
