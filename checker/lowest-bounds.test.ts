@@ -109,7 +109,11 @@ describe('lowestBounds', () => {
 
   it('leaves a stall the bounds that its fix may need, if its bug has no switch', () => {
     const { actions } = retry.spec
-    const unswitched = defineModel({ ...retry.spec, bugs: {}, actions: (on, c) => actions(on, c, () => true) } as never) as Model
+    const unswitched = defineModel({
+      ...retry.spec,
+      bugs: {},
+      actions: (on: never, c: never) => actions(on, c, () => true),
+    } as never) as Model
     expect(findLowest(unswitched)?.constants).toEqual({ losses: 1 })
   })
 
@@ -141,7 +145,11 @@ describe('lowestBounds', () => {
   it('is absent for a known bug that consists of its constants', () => {
     const { actions } = counter.spec
     const bugs = { hasty: { about: '', constants: { quorum: 1 } } }
-    const model = defineModel({ ...counter.spec, bugs, actions: (on, c) => actions(on, c, () => c.quorum === 1) } as never) as Model
+    const model = defineModel({
+      ...counter.spec,
+      bugs,
+      actions: (on: never, c: { quorum: number }) => actions(on, c as never, () => c.quorum === 1),
+    } as never) as Model
     expect(check(model, { bugs: ['hasty'], probeBounds: true })).toMatchObject({ verdict: 'violated' })
     expect(findLowest(model, { bugs: ['hasty'] })).toBeUndefined()
   })
@@ -154,9 +162,9 @@ describe('lowestBounds', () => {
     const { state } = counter.spec
     const picky = defineModel({
       ...counter.spec,
-      state: (c, bug) => {
+      state: (c: { polls: number }, bug: never) => {
         if (c.polls < 7) throw new Error('too few polls')
-        return state(c, bug)
+        return state(c as never, bug)
       },
     } as never) as Model
     expect(findLowest(picky, { bugs: ['blind'] })?.lowered).toMatchObject({ polls: 7 })

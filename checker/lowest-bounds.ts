@@ -154,8 +154,7 @@ class Descent {
     const { first, setUp } = searchCosts[strategy]
     const isNodeCount = (name: string): boolean => this.#nodeCounts.includes(name)
     // Fewer nodes can stall for want of a quorum, and only a known bug's switch would show that.
-    const isRisky = (name: string): boolean =>
-      this.#isStall && !this.needsBugs && (isNodeCount(name) || this.#processBounds.includes(name))
+    const isRisky = (name: string): boolean => this.#isStall && !this.needsBugs && (isNodeCount(name) || this.#processBounds.includes(name))
     const names = this.#names.filter((name) => !isRisky(name))
     // Nodes multiply the states most, and a high bound is likelier to be too high than a low one.
     const open = new Set(sortBy(names, (name) => (isNodeCount(name) ? -Infinity : -(this.constants[name] as number))))
