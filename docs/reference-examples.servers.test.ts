@@ -16,7 +16,7 @@ it.each([
   ['race-clients', 1, /RaceError: .*count/],
   ['operations', 1, /RaceError: .*add throws "injected failure/s],
   ['cluster', 1, /ClusterError: eventual is violated: lost write.*1 call and 1 fault/s],
-  ['steering', 1, /diverged.*observed\s+state/s],
+  ['model-steps', 1, /diverged.*observed\s+state/s],
 ])('the first example of %s.md exits with status %i', (name, expectedStatus, expectedErrors) => {
   const page = readFileSync(join(root, `docs/reference/${name}.md`), 'utf8')
   const [, script = ''] = /^```js\n(.*?)^```$/ms.exec(page) ?? []

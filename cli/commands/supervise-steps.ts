@@ -6,7 +6,7 @@ import { exitStatus, type Io } from '../io.ts'
 const slowStepMs = 5000
 /** After an interrupt, the time for the step to return, and then again for the implementation to stop. */
 const graceMs = 1000
-const advice = 'if it waits for a later step, start the call without awaiting it (docs/reference/adapters.md). Press Ctrl-C to stop.'
+const advice = 'if it waits for a later step, start the call without awaiting it (docs/how-to/replay.md). Press Ctrl-C to stop.'
 
 /** Wraps an adapter for one run. If `signal` aborts and the step does not return, it throws, and the process exits soon after. */
 export function superviseSteps(adapter: Adapter, signal: AbortSignal, io: Io): Adapter {

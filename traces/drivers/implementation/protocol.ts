@@ -1,4 +1,4 @@
-/** Version 1 of the protocol between Counterpoint and an implementation driver. `docs/reference/implementation-drivers.md` specifies it. */
+/** Version 1 of the protocol between Counterpoint and an implementation driver. `docs/reference/model-steps.md` specifies it. */
 import { z } from 'zod'
 import type { Json } from '../../../core/json.ts'
 import type { JsonObject } from '../protocol.ts'
