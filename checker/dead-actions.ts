@@ -9,6 +9,7 @@ import { finish } from '../core/generators.ts'
 import { defaultTimeMs, runProbe, unit } from './bound-probes.ts'
 import type { ProgramAction } from './language/actions.ts'
 import { watchCheck } from './language/calls/model-scope.ts'
+import { resolveConstants } from './language/constants.ts'
 import { programOptionNames } from './language/options.ts'
 import type { Program } from './language/program.ts'
 import { isSetByUser } from './language/select-constants.ts'
@@ -60,12 +61,20 @@ function isSwitchedOff({ each, over, when }: ProgramAction): boolean {
   }
 }
 
-/** Raises each number that is zero or that the user has set, alone and then all together. */
+/** Raises each number that is zero or that the user has set, alone and then all together, and finally to its default if that is higher. */
 function listLargerScopes({ model, constants }: Program, options: CheckOptions): NonNullable<CheckOptions['constants']>[] {
   const raises = Object.entries(constants).flatMap(([name, value]) =>
     typeof value === 'number' && (value === 0 || isSetByUser(model, options, name)) ? [{ [name]: value + 1 }] : [],
   )
-  return [...raises, ...(raises.length > 1 ? [Object.assign({}, ...raises)] : [])].map((raise) => ({ ...options.constants, ...raise }))
+  const together: Record<string, number> = Object.assign({}, ...raises)
+  const defaults = resolveConstants(model.name, model.constants, {})
+  const restored = Object.entries(together).flatMap(([name, value]) => ((defaults[name] as number) > value ? [[name, defaults[name]]] : []))
+  const scopes = [
+    ...raises,
+    ...(raises.length > 1 ? [together] : []),
+    ...(restored.length > 0 ? [{ ...together, ...Object.fromEntries(restored) }] : []),
+  ]
+  return scopes.map((raise) => ({ ...options.constants, ...raise }))
 }
 
 /** Searches briefly without any property. */

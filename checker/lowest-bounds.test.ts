@@ -114,7 +114,7 @@ describe('lowestBounds', () => {
       bugs: {},
       actions: (on: never, c: never) => actions(on, c, () => true),
     } as never) as Model
-    expect(findLowest(unswitched)?.constants).toEqual({ losses: 1 })
+    expect(findLowest(unswitched)?.constants).toEqual({ attempts: 5, losses: 1 })
   })
 
   it('keeps a second node if the counterexample has a crash', () => {
@@ -156,6 +156,31 @@ describe('lowestBounds', () => {
 
   it('does not depend on the size of another constant', () => {
     expect(findLowest(counter, { bugs: ['blind'], constants: { timeout: 2 ** 40 } })?.lowered).toEqual({ clients: 2, rounds: 2, polls: 0 })
+  })
+
+  it('leaves no gap for an action that only the lowered bounds keep from running', () => {
+    const model = defineModel({
+      name: 'stairs',
+      about: '',
+      constants: { steps: { default: 9, isBound: true } },
+      state: () => ({ at: 0, isRested: false }),
+      actions: (on, c) => ({
+        climb: on.action({
+          when: (s) => s.at < c.steps,
+          then(s) {
+            s.at++
+          },
+        }),
+        rest: on.action({
+          when: (s) => s.at === 6,
+          then(s) {
+            s.isRested = true
+          },
+        }),
+      }),
+      properties: (on) => ({ isEarned: on.always((s) => !s.isRested || s.at >= 6) }),
+    })
+    expect(check(model, { constants: { steps: 2 } })).toMatchObject({ verdict: 'holds', gaps: [] })
   })
 
   it('stops at a value that the model rejects', () => {

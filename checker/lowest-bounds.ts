@@ -70,9 +70,12 @@ function chooseBudget(instance: Program, { generated, modelRuns, swarm, seed }: 
   return clamp((budget.share * (walked + searched)) / unit.work, budget.min, budget.max)
 }
 
-/** Returns the values that must be set, with no bug or preset, for the model to have these constants. */
+/** Returns all bounds, so that no check raises them, and the other values that must be set for the model to have these constants. */
 function listSettings({ model }: Program, constants: ConstantValues): ConstantValues {
-  let settings: ConstantValues = {}
+  let settings: ConstantValues = pick(
+    constants,
+    Object.keys(constants).filter((name) => isBound(model.constants[name])),
+  )
   // The model may derive other values from those that are set.
   for (;;) {
     const changed = listChanges(constants, selectConstants(model, { constants: settings }).values)

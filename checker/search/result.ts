@@ -134,7 +134,7 @@ export interface LowestBounds {
   readonly property: string
   /** The constants that are lower than in the check. */
   readonly lowered: Readonly<Record<string, ConstantValue>>
-  /** All values that differ from the model's defaults. They suit the option `constants`, and the `constants` of a known bug. */
+  /** All bounds, and the other values that differ from the model's defaults. They suit the option `constants`, and the `constants` of a known bug. */
   readonly constants: Readonly<Record<string, ConstantValue>>
 }
 
