@@ -72,8 +72,7 @@ step('the package installs from its tarball without warnings about it', () => {
 
 step('the package contains only the build, manual, examples, changelog and licences', () => {
   const files = listFiles(installed)
-  const expected =
-    /^(?:dist|docs|examples)\/|^(?:LICENSE|(?:README|CHANGELOG)\.md|package\.json|maelstrom\/virtual-clock\.cjs)$/
+  const expected = /^(?:dist|docs|examples)\/|^(?:LICENSE|(?:README|CHANGELOG)\.md|package\.json|maelstrom\/virtual-clock\.cjs)$/
   const unexpected = files.filter((file) => !expected.test(file) || file.endsWith('.map'))
   expectNone('unexpected files', [
     ...unexpected,
