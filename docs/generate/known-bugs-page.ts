@@ -7,6 +7,7 @@ import { cases as raftCases } from '../../traces/drivers/raft/testing/known-bugs
 import type { DriverCase } from '../../traces/drivers/testing/driver-case.ts'
 import { cases as libraryCases } from '../../traces/targets/raft/testing/known-bugs.ts'
 import { cases as targetCases } from '../../traces/targets/testing/known-bugs.ts'
+import { findLocationOf } from './page.ts'
 
 export const knownBugsPath = 'docs/results/known-bugs.md'
 
@@ -24,7 +25,7 @@ export interface KnownBugReplay {
   readonly violates?: string
 }
 
-const coreModels: readonly Model[] = models.filter(({ name }) => /^(raft|chubby)(-|$)|^(dynamo|transactions|replication)$/.test(name))
+const coreModels: readonly Model[] = models.filter((model) => findLocationOf(model) !== undefined)
 
 export const replays: readonly KnownBugReplay[] = [
   ...[...raftCases, ...dynamoCases, ...chubbyCases].map(
@@ -146,7 +147,7 @@ function protocolOf({ name }: Model): string {
 }
 
 function nameCells({ model, bug }: BugRow): string[] {
-  return [`[${model.name}](../models/${model.name}.md)`, `\`${bug}\``]
+  return [`[${model.name}](../models/${findLocationOf(model)})`, `\`${bug}\``]
 }
 
 function listSystems({ model, bug, attempts }: BugRow, origin: DriverCase['origin']): string {

@@ -1,9 +1,8 @@
-/** Generates the index of the models, and a page for each model of the five core protocols, from the model definitions. */
+/** Generates the index of the models, and a page for each of the five core protocols, from the model definitions. */
 import groupBy from 'lodash/groupBy.js'
 import isEqual from 'lodash/isEqual.js'
 import sortBy from 'lodash/sortBy.js'
 import { type Instance, type Model, type PropertyKind, program, type Table, type Variant } from '../../checker/index.ts'
-import { describeConstants } from '../../checker/language/constants.ts'
 import { deadlockProperty, deadlockSentence } from '../../checker/language/program.ts'
 import { protocolBugs } from '../../cli/init/templates.ts'
 import { reproduceCommand } from '../../cli/output/reproduce.ts'
@@ -13,44 +12,69 @@ import { formatCount } from '../../core/text/quantities.ts'
 /** The output folder, relative to the repository root. */
 export const pagesFolder = 'docs/models'
 
-/** Returns whether a model is a core protocol or one of its variants. The index and `list MODEL` describe the others. */
+/** Returns whether a model is a core protocol. The index and `list MODEL` describe the others. */
 export function hasPage({ name }: Model): boolean {
-  return Object.keys(protocolBugs).some((protocol) => name === protocol || name.startsWith(`${protocol}-`))
+  return Object.hasOwn(protocolBugs, name)
 }
 
 export function pageName(model: Model): string {
   return `${model.name}.md`
 }
 
+/** Returns the core protocol of which a model is a variant, as `raft` for `raft-clients`. */
+function findProtocolOf({ name }: Model): string | undefined {
+  return Object.keys(protocolBugs).find((protocol) => name.startsWith(`${protocol}-`))
+}
+
+/** Returns the page of a core protocol or the section of a variant, relative to `pagesFolder`. Other models have neither. */
+export function findLocationOf(model: Model): string | undefined {
+  if (hasPage(model)) return pageName(model)
+  const protocol = findProtocolOf(model)
+  return protocol === undefined ? undefined : `${protocol}.md#${model.name}`
+}
+
 /**
- * Returns a model's page as Markdown.
- * @param example the known bug to illustrate, with its diagram, or null if the model has no known bugs
+ * Returns the page of a core protocol as Markdown. It leaves the constants, the details of the scope and the sources of bugs to `list`.
+ * @param example the known bug to illustrate, with its diagram
+ * @param models all models, of which the protocol's variants get a section each
  */
-export function modelPage(model: Model, example: Example | null): string {
-  const sections: (readonly [string, string])[] = [
-    ['Scope', scope(model)],
-    ['Properties', properties(model)],
-    ['Known bugs', bugs(model, example)],
-    ...Object.entries(model.tables).map(([name, shown]) => [`Table: ${name}`, tableText(model, name, shown)] as const),
-    ['Constants', constants(model)],
-    ['State space', stateSpace(model)],
-  ]
-  const commands = [
-    reproduceCommand({ model: model.name }),
-    ...(example === null ? [] : [reproduceCommand({ model: model.name, bugs: [example.bug] })]),
-    `counterpoint explore ${model.name}`,
-  ]
-  const head = [
+export function modelPage(model: Model, example: Example, models: readonly Model[]): string {
+  const blocks = [
     `# ${model.name}`,
     sentence(model.about),
-    ...(model.source === '' ? [] : [`Source: ${sentence(model.source)}`]),
-    ...(model.spec.questions?.examples.map(({ question, answer, command }) => `**${question}** ${answer}\n\n${code(command)}`) ?? [
-      code(commands.join('\n')),
-    ]),
-    ...(Object.hasOwn(protocolBugs, model.name) ? [describeEditableCopy(model.name)] : []),
+    `Source: ${sentence(model.source)}`,
+    ...(model.spec.questions?.examples ?? []).map(({ question, answer, command }) => `**${question}** ${answer}\n\n${code(command)}`),
+    describeEditableCopy(model.name),
+    '## Scope',
+    listOmissions(model),
+    `\`counterpoint list ${model.name} --verbose\` gives the reason for each omission, what the model covers, its constants, and the source of each known bug.`,
+    '## Properties',
+    properties(model),
+    '## Known bugs',
+    '`--bug NAME` enables a bug, with constants small enough to expose it.',
+    bugs(model),
+    `The shortest counterexample of \`${example.bug}\`:`,
+    code(example.diagram),
+    ...listTables(model, '##'),
+    '## State space',
+    stateSpace(model),
+    ...models.filter((other) => findProtocolOf(other) === model.name).flatMap(describeVariant),
+    written,
   ]
-  const body = sections.filter(([, text]) => text !== '').map(([title, text]) => `## ${title}\n\n${text}`)
-  return `${[...head, ...body, written].join('\n\n')}\n`
+  return `${blocks.join('\n\n')}\n`
+}
+
+function describeVariant(model: Model): string[] {
+  return [
+    `## ${model.name}`,
+    `${sentence(model.about)} \`counterpoint list ${model.name} --verbose\` describes this model in full.`,
+    bugs(model),
+    ...listTables(model, '###'),
+  ]
+}
+
+function listTables(model: Model, headingMarks: string): string[] {
+  return Object.entries(model.tables).flatMap(([name, shown]) => [`${headingMarks} Table: ${name}`, tableText(model, name, shown)])
 }
 
 function describeEditableCopy(protocol: string): string {
@@ -78,21 +102,22 @@ export function indexPage(models: readonly Model[]): string {
     `${Object.keys(model.bugs).length}`,
     `${Object.keys(model.tables).length || '-'}`,
   ]
-  const coreRows = models.filter(hasPage).map((model) => [`[${model.name}](${pageName(model)})`, ...summarize(model)])
-  const others = models.filter((model) => !hasPage(model))
+  const core = models.filter((model) => findLocationOf(model) !== undefined)
+  const coreRows = core.map((model) => [`[${model.name}](${findLocationOf(model)})`, ...summarize(model)])
+  const others = models.filter((model) => !core.includes(model))
   const otherRows = others.map((model) => [`\`${model.name}\``, ...summarize(model), escaped(model.source)])
   return `${[
     '# The models',
-    'Each of the [core protocols](#core-protocols) has a page. These commands describe and run any model, here `kafka`:',
+    'Each of the [core protocols](#core-protocols) has a page, with a section for each of its variants. These commands describe and run any model, here `kafka`:',
     table(['command', 'prints'], indexCommands),
     '[Model language](../reference/model-language.md) explains the terms.',
     '## Core protocols',
     table(head, coreRows),
     '## Other models',
     table([...head, 'source'], otherRows),
-    '### Further properties',
+    '## Further properties',
     '`list` shows the properties that a model declares with its default constants. These are checked too, where the constants call for them:',
-    furtherProperties(others),
+    furtherProperties(models.filter((model) => !hasPage(model))),
     written,
   ].join('\n\n')}\n`
 }
@@ -123,22 +148,8 @@ function furtherProperties(models: readonly Model[]): string {
 
 const written = 'Generated by `npm run docs -- models`. Do not edit.'
 
-function scope({ covers, omits }: Model): string {
-  const left = Object.entries(omits).map(([what, why]) => `**${what}**: ${why}`)
-  return [
-    ...(covers.length === 0 ? [] : [`Modelled:\n\n${bullets(covers)}`]),
-    ...(left.length === 0 ? [] : [`Not modelled:\n\n${bullets(left)}`]),
-  ].join('\n\n')
-}
-
-function constants(model: Model): string {
-  const rows = describeConstants(model.constants).map(({ name, default: value, range, about }) => [
-    `\`${name}\``,
-    `${value}`,
-    escaped(range.replaceAll(' | ', ', ')),
-    escaped(about),
-  ])
-  return rows.length === 0 ? '' : table(['constant', 'default', 'values', 'meaning'], rows)
+function listOmissions({ omits }: Model): string {
+  return `Not modelled: ${Object.keys(omits).join('; ')}.`
 }
 
 function properties(model: Model): string {
@@ -212,21 +223,14 @@ function mergeSentences(sentences: readonly string[]): string {
   return `${[...first.slice(0, start), choices, ...first.slice(first.length - end)].join(' ')}, depending on the constants`
 }
 
-function bugs(model: Model, example: Example | null): string {
-  if (example === null) return ''
-  const rows = Object.entries(model.bugs).map(([name, { about, violates = '', source = '' }]) => [
-    `<a id="${name}"></a>\`${name}\``,
+function bugs(model: Model): string {
+  const rows = Object.entries(model.bugs).map(([name, { about, violates = '' }]) => [
+    `\`${name}\``,
     escaped(about),
     `\`${violates}\``,
     `${(instanceOf(model, name)?.depth ?? 1) - 1}`,
-    escaped(source),
   ])
-  return [
-    '`--bug NAME` enables a bug, with constants small enough to expose it.',
-    table(['bug', 'description', 'violates', 'steps', 'source'], rows),
-    `The shortest counterexample of \`${example.bug}\`:`,
-    code(example.diagram),
-  ].join('\n\n')
+  return table(['bug', 'description', 'violates', 'steps'], rows)
 }
 
 /** Returns the catalogue instance that enables only `bug`, with the bug's default constants. */

@@ -13,7 +13,7 @@ const remedy = 'npm run docs -- models regenerates the pages'
 describe('the page of', () => {
   it.each(models.filter(hasPage))('$name matches the generated text', (model) => {
     const page = readPage(pageName(model))
-    expect(page, remedy).toBe(modelPage(model, exampleOf(model)))
+    expect(page, remedy).toBe(modelPage(model, exampleOf(model), models))
   })
 })
 
