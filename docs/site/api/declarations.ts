@@ -49,12 +49,13 @@ export function literalMembersOf(type: SomeType | undefined): DeclarationReflect
   }
 }
 
-/** Returns the declarations of this package that the types name. */
+/** Returns the declarations of this package that the types name, except for helpers of type inference. */
 export function listReferences(types: readonly (SomeType | undefined)[]): DeclarationReflection[] {
   const found = new Set<DeclarationReflection>()
   const visitor = makeRecursiveVisitor({
     reference({ reflection }) {
-      if (reflection instanceof DeclarationReflection && reflection.parent?.kindOf(ReflectionKind.Module)) found.add(targetOf(reflection))
+      if (!(reflection instanceof DeclarationReflection) || !reflection.parent?.kindOf(ReflectionKind.Module)) return
+      if (!isInferenceHelper(targetOf(reflection))) found.add(targetOf(reflection))
     },
     reflection({ declaration }) {
       for (const type of listTypes(declaration)) type?.visit(visitor)
@@ -62,6 +63,23 @@ export function listReferences(types: readonly (SomeType | undefined)[]): Declar
   })
   for (const type of types) type?.visit(visitor)
   return [...found]
+}
+
+/**
+ * Returns whether a declaration is not exported and only serves type inference: an alias without a comment that computes a type, or an
+ * interface whose members are all phantom fields, which begin with `~`.
+ */
+function isInferenceHelper(declaration: DeclarationReflection): boolean {
+  // TypeDoc's plugin collects the declarations that are not exported in a nested module.
+  if (!declaration.parent?.parent?.kindOf(ReflectionKind.Module)) return false
+  const members = membersOf(declaration)
+  if (members.length > 0) return members.every(({ name }) => name.startsWith('~'))
+  return commentOf(declaration) === undefined && isComputed(declaration.type)
+}
+
+function isComputed(type: SomeType | undefined): boolean {
+  if (type?.type === 'intersection') return type.types.some(isComputed)
+  return type?.type === 'conditional' || (type?.type === 'indexedAccess' && type.objectType.type === 'mapped')
 }
 
 /** Returns the types that a declaration and its members use. */
