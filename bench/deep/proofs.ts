@@ -17,4 +17,11 @@ export const provedScopes: readonly ProvedScope[] = [
   { name: 'hint-decommission', constants: { writes: 1, moves: 1, timeouts: 1, crashes: 0 }, states: 1_203_242 },
   { name: 'raft-read-index', constants: { terms: 2, operations: 2, appends: 1, giveUps: 0 }, states: 937_124 },
   { name: 'kafka-kip101', constants: { epochs: 4, records: 1, crashes: 0, shrinks: 1 }, states: 1_471_669 },
+  { name: 'shard-handoff', constants: { regions: 2, shards: 1, rebalances: 1, crashes: 0 }, states: 277 },
+  { name: 'raft-rejoin', constants: { writes: 0, changes: 2, drops: 0, window: 1 }, states: 7_158 },
+  { name: 'stray-reject', constants: { nodes: 3, writes: 2, snapshots: 1, crashes: 0, drops: 1 }, states: 9_150 },
+  { name: 'ra-prevote', constants: { writes: 1, early: 1, drops: 1 }, states: 62_381 },
+  { name: 'kafka-diverging-fetch', constants: { epochs: 2, records: 2, shrinks: 1 }, states: 266_548 },
+  { name: 'zab-no-trunc', constants: { timeouts: 2, connections: 3, proposals: 2, partitions: 0 }, states: 1_867_948 },
+  { name: 'raft-stale-append', constants: { nodes: 3, elections: 2, writes: 1, rounds: 2, restarts: 0 }, states: 26_089 },
 ]
