@@ -23,5 +23,5 @@ export const provedScopes: readonly ProvedScope[] = [
   { name: 'ra-prevote', constants: { writes: 1, early: 1, drops: 1 }, states: 62_381 },
   { name: 'kafka-diverging-fetch', constants: { epochs: 2, records: 2, shrinks: 1 }, states: 266_548 },
   { name: 'zab-no-trunc', constants: { timeouts: 2, connections: 3, proposals: 2, partitions: 0 }, states: 1_867_948 },
-  { name: 'raft-stale-append', constants: { nodes: 3, elections: 2, writes: 1, rounds: 2, restarts: 0 }, states: 26_089 },
+  { name: 'raft-stale-append', constants: { nodes: 3, elections: 2, writes: 1, rounds: 2, restarts: 0 }, states: 845_407 },
 ]

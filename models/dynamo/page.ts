@@ -1,4 +1,4 @@
-/** The scope and limitations shown on the model's documentation page. */
+/** The scope and limitations that `list dynamo --verbose` prints. */
 
 export const covers: readonly string[] = [
   'Preference lists: the first N distinct nodes clockwise from the position of a key, with several positions per node (sections 4.2 and 4.3).',
