@@ -35,6 +35,9 @@ export class ChangedFiles {
    */
   readonly #isTemporary: Map<string, boolean> = new Map()
 
+  /** The names of the files that look like logs, but that the application reads, as it does a write-ahead log. */
+  readonly #readLogs: Set<string> = new Set()
+
   /** The directories that the first run uses, each as its segments. */
   readonly #directories: Map<string, string[]> = new Map()
   /** The names of directories that tell files apart; `undefined` during the first run. */
@@ -49,6 +52,16 @@ export class ChangedFiles {
     if (this.#stableNames === undefined) this.#directories.set(directory, directory.split(sep))
   }
 
+  /** Records that `setup` or a call opens a file for reading. */
+  noteRead(path: string): void {
+    if (hasLogName(path)) this.#readLogs.add(basename(path))
+  }
+
+  /** Returns whether a file is a log. Logs are not compared, because their lines depend on the schedule and nothing depends on them. */
+  isLog(path: string): boolean {
+    return hasLogName(path) && !this.#readLogs.has(basename(path))
+  }
+
   /**
    * Tracks the files that an operation on a whole directory affects. Call it before the contents of `source` appear in, or disappear
    * from, the `changed` directories.
@@ -59,7 +72,7 @@ export class ChangedFiles {
 
   /** Saves a file's initial contents, unless it is a log. Call it before the file may change. */
   track(call: RunCall, path: string, appends: boolean): void {
-    if (isLog(path)) return
+    if (this.isLog(path)) return
     const create = (): TrackedFile => {
       const created = [...this.#files.values()].filter((file) => file.call === call && file.initial === null)
       return { initial: readContent(path), call, origin: `${call.index} ${created.length}`, isAppendOnly: true }
@@ -111,11 +124,7 @@ export class ChangedFiles {
   }
 }
 
-/**
- * Returns whether a path looks like that of a log file. Logs are not compared, because their lines depend on the schedule and nothing
- * depends on them.
- */
-export function isLog(path: string): boolean {
+export function hasLogName(path: string): boolean {
   return /\.log(\.|$)/.test(basename(path))
 }
 

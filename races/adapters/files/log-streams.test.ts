@@ -1,6 +1,6 @@
 import { Console } from 'node:console'
 import { once } from 'node:events'
-import { createWriteStream, mkdtempSync, rmSync, type WriteStream } from 'node:fs'
+import { appendFileSync, createWriteStream, mkdtempSync, readFileSync, rmSync, type WriteStream, writeFileSync } from 'node:fs'
 import { devNull, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -43,4 +43,25 @@ it.each<[string, string[], (stream: WriteStream) => unknown]>([
   }
   const result = await checkRaces({ setup: () => ({ count: 0 }), calls: { a: call, b: call }, accept: ['not-compared'] })
   expect(result).toMatchObject({ gaps: causes.map((cause) => ({ cause })), exhausted: causes.length === 0 })
+})
+
+it('compares a file named like a log only if the calls read it', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'counterpoint-streams-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  const file = join(directory, 'events.log')
+  function check(countEvents: (app: { count: number }) => number) {
+    const call = async (app: { count: number }) => {
+      const count = countEvents(app)
+      await controlled(async () => {})()
+      appendFileSync(file, `event ${count} of ${++app.count}\n`)
+      return { isStored: true }
+    }
+    const setup = () => {
+      writeFileSync(file, '')
+      return { count: 0 }
+    }
+    return checkRaces({ setup, calls: { a: call, b: call }, accept: ['nothing-ran'] })
+  }
+  await check(({ count }) => count)
+  await expect(check(() => readFileSync(file, 'utf8').split('\n').length)).rejects.toThrow('file events.log')
 })

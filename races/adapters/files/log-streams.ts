@@ -6,7 +6,7 @@ import { listCallerFiles } from '../../../runtime/caller-files.ts'
 import type { AnyFunction, Patches } from '../../../runtime/patches.ts'
 import { isApplicationFile } from '../../scheduler/call-sites.ts'
 import { currentContext } from '../../scheduler/context.ts'
-import { isLog } from './changed-files.ts'
+import { hasLogName } from './changed-files.ts'
 
 /** Matches the source files of Node's file streams, and those of pino. */
 const streamFiles = /^node:internal\/fs\/streams$|node_modules[\\/]sonic-boom[\\/]/
@@ -40,5 +40,5 @@ export function reportDataWrites(patches: Patches, isUnscheduled: (descriptor: u
 }
 
 function isLogDestination(path: string): boolean {
-  return isLog(path) || path === devNull || /^\/dev\/std|(^|[\\/])logs?[\\/.][^\\/]*$/.test(path)
+  return hasLogName(path) || path === devNull || /^\/dev\/std|(^|[\\/])logs?[\\/.][^\\/]*$/.test(path)
 }
