@@ -96,6 +96,8 @@ interface ReplayOutcome extends Caveats {
   readonly kept: string | null
   /** The replay string of a system's schedule, if the search has found that instead of the trace. */
   readonly replayString?: string | undefined
+  /** Whether the target has applied `--accept` itself, as a system does, since an entry may name a host. */
+  readonly hasAccepted?: boolean
   /** Further fields of the JSON document. */
   readonly details?: object
   /** The events of the last run, if the target is a cluster. */
@@ -186,7 +188,7 @@ async function replayOnSystem(
     const { anomalies, gaps, untested, warnings } = await system.check({
       trace: replayed,
       signal,
-      ...pick(flags, ['only', 'skip', 'schedules']),
+      ...pick(flags, ['only', 'skip', 'schedules', 'accept']),
       // The search would only repeat its schedules.
       ...(runs.length > 0 && { only: [] }),
       ...(flags.level !== undefined && { guarantee: flags.level.split(',') }),
@@ -195,13 +197,16 @@ async function replayOnSystem(
     replayString = anomalies[0]?.replay
     caveats.push({ gaps, untested, warnings })
   } while (runs.length < (flags.runs ?? 1) && runs.at(-1)?.verdict !== 'inconclusive' && replayString === undefined)
-  return { runs, scenario: { steps: [] }, kept: null, ...mergeCaveats(caveats), replayString }
+  return { runs, scenario: { steps: [] }, kept: null, ...mergeCaveats(caveats), replayString, hasAccepted: true }
 }
 
 /** Prints and saves the first run, or the first that disagrees with it. Returns the exit status. */
 function reportRuns(request: TargetReplayRequest, outcome: ReplayOutcome, isInterrupted: boolean, io: Io): Promise<number> {
   const { scenario, kept, details, replayString } = outcome
-  const runs = outcome.runs.map((one) => ({ ...one, ...applyRunGaps(one, request.flags.accept, outcome) }))
+  const runs = outcome.runs.map((one) => ({
+    ...one,
+    ...applyRunGaps(one, outcome.hasAccepted ? undefined : request.flags.accept, outcome),
+  }))
   const first = runs[0] as (typeof runs)[number]
   const run = runs.find(({ verdict }) => verdict !== first.verdict) ?? first
   const { gaps, untested, warnings } = run

@@ -4,7 +4,7 @@ import { AssertionError } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import type { Model } from '../../checker/index.ts'
 import { acceptGaps, type Caveats, describeOpenGaps, enforceFailOnWarning, printCaveats, summarize } from '../../core/caveats.ts'
-import { type AcceptOptions, acceptRule, type SharedCheckOptions, sharedOptionRules } from '../../core/check-options.ts'
+import { acceptRule, type SharedCheckOptions, sharedOptionRules } from '../../core/check-options.ts'
 import { badOption, isUserError, thrownText, UserError } from '../../core/errors.ts'
 import { type Gap, getGapKind } from '../../core/gaps.ts'
 import { launcher } from '../../core/launcher.ts'
@@ -26,7 +26,9 @@ import { abandonedReplayWarning, describeOutcome, type SystemResult, showSystem 
 import { type AnomalyResult, isGap, isViolation, randomSchedules, resolveGuarantees, SystemCheck } from './system-check.ts'
 
 /** Selects what a system replays. By default, that is the whole catalogue of its model. */
-export interface SystemCheckOptions extends SharedCheckOptions, AcceptOptions {
+export interface SystemCheckOptions extends SharedCheckOptions {
+  /** The gaps that do not keep the check from passing, and the public hosts to which requests with unsafe methods, such as `POST`, may go. */
+  readonly accept?: readonly string[]
   /**
    * A counterexample to replay instead: a trace or its file. For a model of your own, pass the result of `replay(model, trace)`. If its
    * schedules pass, the catalogue is searched for a violation of its property; `only`, `skip` and `schedules` apply to that search.
@@ -164,7 +166,8 @@ async function checkSystem(spec: SystemSpec, callerFiles: readonly string[], opt
   const anomalies = await check.runner.open(callerFiles, () => runSelection(check, spec, options))
   const isComplete = !anomalies.some(isGap) && anomalies.some(({ schedules }) => schedules > 0) && !options.signal?.aborted
   const found = anomalies.some(isViolation) ? 'violated' : isComplete ? 'holds' : 'inconclusive'
-  const caveats = acceptGaps(listCaveats(check, anomalies, found), options.accept, found === 'holds')
+  const gapNames = options.accept?.filter((entry) => !check.runner.guard.usedEntries.has(entry))
+  const caveats = acceptGaps(listCaveats(check, anomalies, found), gapNames, found === 'holds')
   const verdict = describeOpenGaps(caveats) === null ? found : 'inconclusive'
   const shared = summarize([describeOutcome({ verdict, anomalies, ...caveats })], caveats)
   if (verdict === 'holds') enforceFailOnWarning(subject, shared, options)

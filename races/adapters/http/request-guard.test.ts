@@ -7,6 +7,7 @@ import { type AddressInfo, BlockList, type LookupFunction, type Server, type Soc
 import { text } from 'node:stream/consumers'
 import fc from 'fast-check'
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { defineSystem } from '../../../api/drivers.ts'
 import { linearizable } from '../../../api/fast-check.ts'
 import { checkRaces, controlled } from '../../../api/races.ts'
 import { register } from '../../../properties/index.ts'
@@ -153,4 +154,21 @@ it('applies to a fast-check property, even after many tests without I/O', { tags
   expect(String((await check([])).errorInstance)).toMatch(refusal)
   expect(seen.sockets).toEqual([])
   expect((await check(['127.0.0.1'])).failed).toBe(false)
+})
+
+it('refuses the requests of a system, unless accept names their host', { tags: 'slow' }, async () => {
+  const { seen, url } = await serve()
+  const system = defineSystem({
+    model: 'chubby',
+    guarantee: 'mutual-exclusion',
+    start: () => new Set<string>(),
+    acquire: (holders, client) => holders.size === 0 && holders.add(client).size === 1,
+    release: (holders, client) => post(url).then(() => void holders.delete(client)),
+    expire: null,
+    restart: null,
+  })
+  const options = { only: 'double-grant', schedules: 1 }
+  await expect(system.check(options)).rejects.toThrow(refusal)
+  expect(seen.sockets).toEqual([])
+  expect(await system.check({ ...options, accept: ['127.0.0.1'] })).toMatchObject({ verdict: 'holds', warnings: [] })
 })
