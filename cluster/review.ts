@@ -2,7 +2,7 @@
 
 import { acceptGaps, formatCaveats, mergeCaveats, summarize } from '../core/caveats.ts'
 import { badOption, thrownText } from '../core/errors.ts'
-import { createGap, type Gap } from '../core/gaps.ts'
+import { createGap, describeGap, type Gap } from '../core/gaps.ts'
 import { redactCause } from '../core/redact-error.ts'
 import { plural } from '../core/text/quantities.ts'
 import { uncomparedReplicas } from '../properties/review/objects.ts'
@@ -149,7 +149,16 @@ export class SampleReview {
     const isOfMap =
       this.#consistency?.spec.name === keyValue.name && this.#consistency.levels.some((level) => level === simulator.violation?.property)
     const expiry = isOfMap ? explainExpiry(simulator, history.events) : []
-    return [...expiry, ...this.warnings, ...unbound.explain(), ...untested, ...this.#omissions, ...(consistency?.warnings ?? [])]
+    const realClocks = (this.#test.host.listGaps?.() ?? []).filter(({ name }) => name === 'real-clock').map(describeGap)
+    return [
+      ...expiry,
+      ...realClocks,
+      ...this.warnings,
+      ...unbound.explain(),
+      ...untested,
+      ...this.#omissions,
+      ...(consistency?.warnings ?? []),
+    ]
   }
 
   /** @throws UserError `bad-option` if a call has never succeeded, or a level of `consistency` has never applied */

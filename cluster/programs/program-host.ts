@@ -170,7 +170,7 @@ export class ProgramHost implements NodeHost {
   }
 
   listGaps(): Gap[] {
-    return [...this.#gaps]
+    return [...this.#gaps, ...[...this.#servers.values()].flatMap(({ relay }) => relay.clockGap ?? [])]
   }
 
   #createRegistry(nodeId: number, entry: string, isolated: readonly string[] | 'all'): ModuleRegistry {

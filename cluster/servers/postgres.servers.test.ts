@@ -116,6 +116,18 @@ for (const [name, programs] of versions)
       ])
     })
 
+    it.each([
+      ["'insert into t values ($1)', ['now']", ['real-clock']],
+      [`"insert into t values ('NOW()')"`, ['real-clock']],
+      [`"insert into t values ('now'::timestamptz)"`, []],
+    ])('has a gap for query(%s) only if it reads the real clock', async (args, gaps) => {
+      const entry = createProject({ 'app.mjs': `${poolHeader}\nexport async function stamp() { await pool.query(${args}) }` })('app.mjs')
+      const programs = { app: { entry }, db: { server, prepare: 'create table t (at timestamptz)' } }
+      const calls = { stamp: (node: Untyped) => node.stamp() }
+      const result = await checkCluster({ programs, calls, faults: [], runs: 2, accept: gaps })
+      expect(result.gaps.map(({ name }) => name)).toEqual(gaps)
+    })
+
     it('keeps now() for a transaction, and never gives two statements the same time', async () => {
       const body = `const client = await pool.connect()
         await client.query('begin'); await sleep(5000)

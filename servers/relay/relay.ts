@@ -8,9 +8,13 @@
  * No two such methods overlap. If one rejects, so does the whole check.
  */
 
+import type { Gap } from '../../core/gaps.ts'
+
 export interface Relay {
   /** The port on which the node listens. */
   readonly port: number
+  /** The gap of the first request that may have read the server's real clock. */
+  readonly clockGap?: Gap | undefined
   /** Ends all sessions, and restores the data that `prepare` has left. `seed` determines the random numbers of the next run. */
   reset(seed: number): Promise<void>
   /** Begins a life of the node. The sessions of the previous life end as in a crash, and committed data stays. */

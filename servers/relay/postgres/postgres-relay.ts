@@ -11,7 +11,9 @@
 import { clearTimeout, setTimeout } from 'node:timers'
 import type { Client } from 'pg'
 import { badOption } from '../../../core/errors.ts'
+import { createGap, type Gap } from '../../../core/gaps.ts'
 import { RandomStream } from '../../../core/random-stream.ts'
+import { clip } from '../../../core/text/text.ts'
 import type { Relay, RelayClient, RelayClock, RelaySession } from '../relay.ts'
 import { createExchange, ServerLink, syncMessage } from './link.ts'
 import { PostgresObserver } from './observer.ts'
@@ -54,6 +56,7 @@ export async function openPostgresRelay(options: PostgresRelayOptions): Promise<
 class PostgresRelay implements Relay, SessionHost {
   readonly port: number = 5432
   clock!: RelayClock
+  clockGap: Gap | undefined
   readonly #context: string
   readonly #database: ScratchDatabase
   readonly #observer: PostgresObserver | undefined
@@ -263,6 +266,12 @@ class PostgresRelay implements Relay, SessionHost {
     for (const { statement } of batch.executed)
       if (statement.forbidden !== undefined)
         throw this.#refuse(`sent ${statement.forbidden}, which would reach beyond the scratch database; move it to prepare`)
+    const sql = batch.findNow()?.sql.replace(/\s+/g, ' ').trim()
+    if (sql !== undefined)
+      this.clockGap ??= createGap('real-clock', {
+        cause: `A node sent the value 'now', which reads the real clock if it is a time: ${clip(sql, 120)}.`,
+        remedy: 'Use now() or the date of the node.',
+      })
     const others = [...this.#sessions].filter((other) => other !== session)
     const rivals = others.filter((other) => other.isRunning && this.#waits.get(other)?.blockers.includes(this.#controlPid) === false)
     const watchesCommits = this.#observer !== undefined || others.some(({ isListening }) => isListening)

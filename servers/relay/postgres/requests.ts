@@ -41,6 +41,13 @@ export class MessageBatch implements RelayRequest {
     return this.executed.some(({ statement }) => test(statement))
   }
 
+  /** Returns a statement that has the string `'now'`, in its text or as a parameter. */
+  findNow(): Statement | undefined {
+    const isNow = (value: unknown): boolean => typeof value === 'string' && /^now(\(\))?$/i.test(value)
+    return this.executed.find(({ statement, bind }) => statement.mentionsNow || (bind && decodeParameters(bind.bytes).some(isNow)))
+      ?.statement
+  }
+
   describe(): RequestText | undefined {
     if (this.executed.length === 0) return undefined
     const codes = this.executed.map(({ statement }) => statement.sql.replace(/\s+/g, ' ').trim())

@@ -41,6 +41,8 @@ export interface Statement {
   readonly mentionsAdvisoryLock: boolean
   readonly mentionsTermination: boolean
   readonly mentionsListen: boolean
+  /** Whether it has the string `'now'` without a cast. If that stands for a time, the server takes it from its real clock. */
+  readonly mentionsNow: boolean
 }
 
 /** Matches a comment, a string or a quoted name. Dollar quotes count as code, since they mostly hold the bodies of functions. */
@@ -108,6 +110,7 @@ export function analyzeStatement(sql: string): Statement {
     mentionsAdvisoryLock: /advisory_(un)?lock/i.test(code),
     mentionsTermination: /pg_terminate_backend/i.test(code),
     mentionsListen: /\blisten\b/i.test(sql),
+    mentionsNow: /'now(\(\))?'/i.test(rewritten),
   }
   cache.set(sql, statement)
   return statement
