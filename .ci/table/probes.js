@@ -169,6 +169,25 @@ function probeCommand(forBug, forFix) {
   }
 }
 
+/** Returns a probe in which only the comparison of a table shows the lost update. */
+function probeSqlite(name) {
+  return async (isFixed) => {
+    const { Database, DatabaseSync } = await import(name)
+    const db = new (Database ?? DatabaseSync)(':memory:')
+    db.exec('create table counter (n int)')
+    const write = db.prepare(`update counter set n = ${isFixed ? 'n + 1 + 0 *' : '1 +'} ?`)
+    const increment = async () => {
+      const { n } = db.prepare('select n from counter').get()
+      await work()
+      write.run(n)
+    }
+    return checkRaces({
+      setup: () => db.exec('delete from counter; insert into counter values (0)'),
+      calls: { ann: increment, bob: increment },
+    })
+  }
+}
+
 export const probes = {
   'models and histories': [
     probeCommand('check ./examples/lost-update.ts', 'check ./examples/lost-update.ts --set workers=1'),
@@ -219,6 +238,7 @@ export const probes = {
       },
     ),
   ],
+  'races with `node:sqlite` and `bun:sqlite`': [probeSqlite('node:sqlite'), ...('Bun' in globalThis ? [probeSqlite('bun:sqlite')] : [])],
   'races with files, `node:crypto`, `zlib` and other I/O': [
     probeIo(() => fs.promises.readFile(ownFile)),
     probeIo(() => readFile(ownFile)),

@@ -1,11 +1,12 @@
 /**
- * Makes the tables of node:sqlite, better-sqlite3 and libsql part of the outcome. Their statements are synchronous, so no other call can
- * run before one returns, and they are not steps.
+ * Makes the tables of node:sqlite, bun:sqlite, better-sqlite3 and libsql part of the outcome. Their statements are synchronous, so no other
+ * call can run before one returns, and they are not steps.
  */
 
 import { memoize } from '../../../core/collections.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { visitAddons } from '../../../runtime/addons.ts'
+import { probeHost } from '../../../runtime/host.ts'
 import { currentCall, rawContext, runOutside } from '../../scheduler/context.ts'
 import type { Run } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
@@ -50,25 +51,36 @@ export function adaptSynchronousClients(
   const unpatched: DatabaseClass[] = []
   let hasAddon = false
 
+  function findConnection(Client: DatabaseClass, database: Database): SyncSqliteConnection {
+    const connection = getOrMake(connections, database, () => createConnection(Client, database))
+    if (rawContext() !== undefined) used.add(connection)
+    return connection
+  }
+
+  /** Each statement of bun:sqlite has methods of its own, so the tables are read as soon as `setup` or a call uses their connection. */
+  function patchBunClient(Client: DatabaseClass): void {
+    for (const name of ['prepare', 'query', 'exec', 'run'])
+      patches.replace(Client.prototype as Methods<Database>, name, (original) => {
+        return function method(...args) {
+          return perform(findConnection(Client, this), String(args[0]), () => original?.apply(this, args))
+        }
+      })
+  }
+
   function patchClient(Client: DatabaseClass): void {
-    const findConnection = (database: Database): SyncSqliteConnection => {
-      const connection = getOrMake(connections, database, () => createConnection(Client, database))
-      if (rawContext() !== undefined) used.add(connection)
-      return connection
-    }
     const probe = new Client(':memory:')
     const statements = [probe.prepare('select 1'), probe.createTagStore?.() ?? []].flat()
     probe.close()
     patches.replace(Client.prototype as Methods<Database>, 'prepare', (original) => {
       return function prepare(...args) {
         const statement = original?.apply(this, args) as Statement
-        origins.set(statement, { connection: findConnection(this), sql: String(args[0]) })
+        origins.set(statement, { connection: findConnection(Client, this), sql: String(args[0]) })
         return statement
       }
     })
     patches.replace(Client.prototype as Methods<Database>, 'exec', (original) => {
       return function exec(...args) {
-        return perform(findConnection(this), String(args[0]), () => original?.apply(this, args))
+        return perform(findConnection(Client, this), String(args[0]), () => original?.apply(this, args))
       }
     })
     for (const prototype of statements.map((statement): Methods<Statement> => Object.getPrototypeOf(statement)))
@@ -78,7 +90,7 @@ export function adaptSynchronousClients(
             const send = (): unknown => original?.apply(this, args)
             const [origin, database] = [origins.get(this), this.database ?? this.db]
             const sql = this.db === undefined ? (origin?.sql ?? this.source ?? this.sourceSQL) : (args[0] as string[]).join('?')
-            return perform(origin?.connection ?? (database && findConnection(database)), sql, send, this)
+            return perform(origin?.connection ?? (database && findConnection(Client, database)), sql, send, this)
           }
         })
   }
@@ -119,11 +131,16 @@ export function adaptSynchronousClients(
    */
   function patchLoadedClients(): void {
     if (hasAddon) unpatched.splice(0).forEach(patchClient)
-    if (hasPatchedBuiltin || !Reflect.get(process, 'moduleLoadList')?.includes('NativeModule sqlite')) return
+    // Bun and Deno do not list their loaded modules.
+    const mayBeLoaded = !probeHost().hasAsyncHooks || Reflect.get(process, 'moduleLoadList')?.includes('NativeModule sqlite')
+    if (hasPatchedBuiltin || !mayBeLoaded) return
     hasPatchedBuiltin = true
-    patchClient((process.getBuiltinModule('node:sqlite') as { DatabaseSync: DatabaseClass }).DatabaseSync)
+    const builtin = process.getBuiltinModule('node:sqlite') as { DatabaseSync: DatabaseClass } | undefined
+    if (builtin !== undefined) patchClient(builtin.DatabaseSync)
   }
 
+  const bunSqlite = 'Bun' in globalThis ? (process.getBuiltinModule('bun:sqlite') as { Database: DatabaseClass }) : undefined
+  if (bunSqlite !== undefined) patchBunClient(bunSqlite.Database)
   onModule('libsql', patchClient)
   onModule<DatabaseClass>('better-sqlite3', (Client) => unpatched.push(Client))
   visitAddons(patches, (addon) => (hasAddon ||= 'StatementIterator' in addon))
@@ -132,8 +149,9 @@ export function adaptSynchronousClients(
       used.clear()
       patchLoadedClients()
     },
-    beginRun: async (_, ids) => {
+    beginRun: async (run, ids) => {
       isCompared = ids !== undefined
+      if (isCompared && bunSqlite !== undefined) for (const one of used) if (one.isOpen()) tables.prepareSync(run, one, undefined)
       patchLoadedClients()
     },
   }
