@@ -264,6 +264,12 @@ export const probes = {
     withHttpServer((url) => probeCluster(() => net.connect(Number(url.port), url.hostname))),
     probeCluster(() => new MessageChannel()),
     probeCluster(() => readFile(ownFile)),
+    // The node resumes outside the simulation, and sends no message.
+    () =>
+      checkCluster({
+        start: ({ disk }) => ({ hash: () => savedPbkdf2('password', 'salt', 1, 8, 'sha1').then((key) => void disk.set('key', key)) }),
+        calls: { hash: (node) => void node.hash() },
+      }),
   ],
   'clusters of `programs`': [() => checkCluster({ programs: { idle: { entry: ownFile } } })],
 }
