@@ -1,7 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { type CheckOptions, cell, cells, check, checkTable, defineModel, ids, type Model, monitor, processes } from '../checker/index.ts'
+import { withSettings } from '../checker/settings.ts'
 import { checkWithResumes } from '../checker/testing/memory-journal.ts'
 import { smallSample } from '../checker/testing/samples.ts'
+import { FakeWalkThread } from '../checker/testing/walk-threads.ts'
 import { history, register, sessions, transactions } from './properties.ts'
 
 /** A buyer reserves and pays, unless `typo` is set. A refund needs a budget, and an audit is switched off. */
@@ -119,26 +121,6 @@ describe('an operation that never returns', () => {
     expect(listGaps(defineClient(definition, [...write, read, ['ok', 1, 1], read]))).toEqual([])
   })
 
-  it('is the scope of a sample, which may not have gone deep enough', () => {
-    const model = defineModel({
-      name: 'endless',
-      about: '',
-      state: () => ({ counts: cells(5, 0), ops: monitor(history(register)) }),
-      actions: (on) => ({
-        read: on.action({ when: (s) => s.ops.isQuiet, then: (s) => s.ops.invoke(0, 'read') }),
-        count: on.action({
-          each: ids(5),
-          then(s, i) {
-            s.counts[i] = (s.counts[i] as number) + 1
-          },
-        }),
-      }),
-      properties: (on) => ({ linearizable: on.always((s) => s.ops.linearizable) }),
-    })
-    const { sample, gaps, untested } = check(model, smallSample)
-    expect([sample?.isAccepted, gaps, untested]).toEqual([true, [], [expect.stringContaining('Whether a read can return')]])
-  })
-
   it('is a gap if no transaction commits', () => {
     expect(
       listGaps(
@@ -162,5 +144,40 @@ describe('an operation that never returns', () => {
     const resume = (model: Model) => checkWithResumes(model, { checkPurity: false }, [3]).gaps.map(({ name }) => name)
     expect(resume(defineClient(history(register), [read, ...write, ...write, ...write]))).toEqual(['never-returns:read'])
     expect(resume(defineClient(history(register), [read, ['ok', 1, null], ...write, ...write, read]))).toEqual([])
+  })
+})
+
+describe('a sample', { tags: 'slow' }, () => {
+  /** Five counters grow forever. A read returns once their total has reached `returnsAt`, which only walks reach. */
+  const defineEndless = (returnsAt: number): Model =>
+    defineModel({
+      name: 'endless',
+      about: '',
+      state: () => ({ counts: cells(5, 0), total: cell(0), ops: monitor(history(register)) }),
+      actions: (on) => ({
+        read: on.action({ when: (s) => s.ops.isQuiet, then: (s) => s.ops.invoke(0, 'read') }),
+        answer: on.action({ when: (s) => !s.ops.isQuiet && s.total === returnsAt, then: (s) => s.ops.ok(0, null) }),
+        count: on.action({
+          each: ids(5),
+          then(s, i) {
+            s.counts[i] = (s.counts[i] as number) + 1
+            s.total++
+          },
+        }),
+      }),
+      properties: (on) => ({ linearizable: on.always((s) => s.ops.linearizable) }),
+    })
+
+  it('is not accepted if an action never runs, or an operation never returns', () => {
+    const { sample, gaps } = check(defineEndless(-1), smallSample)
+    expect([sample?.isAccepted, gaps.map(({ name }) => name)]).toEqual([false, ['never-returns:read', 'dead-action:answer']])
+  })
+
+  it('is accepted if they do so in a walk, on whichever thread', () => {
+    const [model, options] = [defineEndless(40), withSettings({ walkThreadFrom: 0 }, smallSample)]
+    const walkThread = new FakeWalkThread(model, options)
+    for (const given of [options, { ...options, walkThread }])
+      expect(check(model, given)).toMatchObject({ sample: { isAccepted: true }, gaps: [] })
+    expect(walkThread.walks).toBeGreaterThan(0)
   })
 })

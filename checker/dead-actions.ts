@@ -21,17 +21,25 @@ import { replaceProperties } from './triggers.ts'
 
 /** The units of `bound-probes.ts` for each search with a raised constant. */
 const share = 0.5
+/** The units for the walks that stand in for those of a sample, which do not count their actions. */
+const sampleShare = 12
 
-/** @param result the result of a complete search that holds */
-export function findDeadActions(instance: Program, options: CheckOptions, { actions, ineffective }: CheckResult): Gap[] {
+/** @param result the result of a complete search that holds, or of an accepted sample */
+export function findDeadActions(instance: Program, options: CheckOptions, { actions, ineffective, sample }: CheckResult): Gap[] {
   if (instance.tlc !== null || instance.model.spec.isGenerated || instance.declaresProgress) return []
   const isDead = ({ name }: ProgramAction): boolean => actions[name]?.enabled === 0
   const ordinary = instance.actions.filter((action) => classifyAction(action) === 'ordinary')
   const isIdle = instance.actions.every((action) => isDead(action) || ineffective.includes(action.name))
   let dead = isIdle ? ordinary : ordinary.filter((action) => isDead(action) && !isSwitchedOff(action))
+  if (sample !== undefined && dead.length > 0) {
+    const counts = countActions(instance, { ...options, strategy: 'swarm' }, sampleShare)
+    dead = dead.filter(({ name }) => !counts[name]?.taken)
+  }
   const dropRunning = (suspects: readonly ProgramAction[], changes: CheckOptions): void => {
     for (const strategy of ['bfs', 'swarm'] as const) {
-      const counts = dead.some((action) => suspects.includes(action)) ? countActions(instance, { ...options, ...changes, strategy }) : {}
+      const counts = dead.some((action) => suspects.includes(action))
+        ? countActions(instance, { ...options, ...changes, strategy }, share)
+        : {}
       dead = dead.filter((action) => !(suspects.includes(action) && counts[action.name]?.taken))
     }
   }
@@ -46,7 +54,8 @@ export function findDeadActions(instance: Program, options: CheckOptions, { acti
       : action.stepOf === undefined
         ? 'is never enabled'
         : 'is never reached or passed'
-    return createGap('dead-action', { subject: action.name, cause: `${action.name} ${fate}, and no property shows that the model works.` })
+    const cause = `${action.name} ${fate}${sample === undefined ? '' : ' in the sample'}, and no property shows that the model works.`
+    return createGap('dead-action', { subject: action.name, cause })
   })
 }
 
@@ -78,10 +87,10 @@ function listLargerScopes({ model, constants }: Program, options: CheckOptions):
 }
 
 /** Searches briefly without any property. */
-function countActions(instance: Program, given: CheckOptions): CheckResult['actions'] {
+function countActions(instance: Program, given: CheckOptions, units: number): CheckResult['actions'] {
   const plain = { symmetry: false, reduce: false, checkPurity: false, timeMs: defaultTimeMs } as const
   const options = { ...pick(given, [...programOptionNames, 'strategy', 'signal', 'memoryBytes']), ...plain }
-  const run = runProbe(instance, options, { share, maxStates: share * unit.states }, (variant, all) =>
+  const run = runProbe(instance, options, { share: units, maxStates: units * unit.states }, (variant, all) =>
     prepareSearch({ ...replaceProperties(variant, () => []), done: null }, all),
   )
   return finish(watchCheck(instance.model, false, run)).actions ?? {}

@@ -24,7 +24,7 @@ import { budgetLimit, findLassosInSample, judgeSample } from './sample.ts'
 import { CacheLimiter } from './search/cache-limiter.ts'
 import { summarizeCheck } from './search/caveats.ts'
 import { Findings } from './search/findings.ts'
-import { reviewUnreturnedOperations } from './search/monitored-operations.ts'
+import { listUnreturnedOperations } from './search/monitored-operations.ts'
 import { NetworkWatch } from './search/network-watch.ts'
 import type { CheckResult, Limit, Progress } from './search/result.ts'
 import { type Exploration, enumerateInitialStates, progressOf, type Search, type SearchRun } from './search/search.ts'
@@ -96,7 +96,7 @@ export function* runSearch(
     reviewProperties(result, instance.tlc !== null),
     { gaps: isAdvised && result.misspelt.length > 0 ? findMisspeltFields(search.space.machine).map(toMisspellingGap) : [] },
     { gaps: isAdvised && complete ? networks.unhandled.listGaps() : [] },
-    isAdvised && (complete || result.sample?.isAccepted) ? reviewUnreturnedOperations(search, complete) : {},
+    { gaps: isAdvised && (complete || result.sample?.isAccepted) ? listUnreturnedOperations(search, complete) : [] },
     search.reduction?.caveats ?? {},
     { warnings: result.limit === 'memory' && limits.wasHeapFull() ? [fullHeapWarning] : [] },
   ])

@@ -1,6 +1,5 @@
 /** Finds the operations that a model's clients invoke, but that never return. A history without their results violates nothing. */
-import type { Caveats } from '../../core/caveats.ts'
-import { createGap } from '../../core/gaps.ts'
+import { createGap, type Gap } from '../../core/gaps.ts'
 import type { Program } from '../language/program.ts'
 import type { Checkpoint } from './checkpoint.ts'
 import type { Search } from './search.ts'
@@ -18,15 +17,19 @@ export function measureOperations({ shape }: Program, saved: Checkpoint | undefi
   return operations
 }
 
-/** Returns a gap for each such operation after a complete search. Otherwise it may return in a deeper state, or in a walk of another thread. */
-export function reviewUnreturnedOperations({ space, journal }: Search, isComplete: boolean): Caveats {
+/**
+ * Returns a text that changes whenever the model's code adds to the caveats of a check. They stay in the thread that ran the code, so the
+ * main thread must repeat such work.
+ */
+export function describeEvidence(instance: Program): string {
+  return JSON.stringify([instance.listCaveats(), measureOperations(instance, undefined)])
+}
+
+/** Returns a gap for each such operation. Call it only after a complete search or an accepted sample. */
+export function listUnreturnedOperations({ space, journal }: Search, isComplete: boolean): Gap[] {
   const operations = measureOperations(space.machine.given, journal?.saved?.checkpoint) ?? {}
-  const unreturned = Object.keys(operations).filter((name) => !operations[name])
-  if (!isComplete)
-    return { untested: unreturned.map((name) => `Whether a ${name} can return; add a \`sometimes\` property that needs one.`) }
-  return {
-    gaps: unreturned.map((subject) =>
-      createGap('never-returns', { subject, cause: `A ${subject} is invoked, but none returns in any execution.` }),
-    ),
-  }
+  const where = isComplete ? 'any execution' : 'the sample'
+  return Object.keys(operations)
+    .filter((name) => !operations[name])
+    .map((subject) => createGap('never-returns', { subject, cause: `A ${subject} is invoked, but none returns in ${where}.` }))
 }

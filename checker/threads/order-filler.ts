@@ -10,7 +10,7 @@ import { isUserError } from '../../core/errors.ts'
 import { GrowingArray } from '../../core/growing-array.ts'
 import { ValueChannel } from '../engine/value-channel.ts'
 import type { Program } from '../language/program.ts'
-import { measureOperations } from '../search/monitored-operations.ts'
+import { describeEvidence } from '../search/monitored-operations.ts'
 import { restoreRegistry } from '../search/restore-registry.ts'
 import type { Search } from '../search/search.ts'
 import { declined, type ExpansionOrder, type ExpansionReceipt, type ThreadSetup } from '../search/thread-protocol.ts'
@@ -52,9 +52,7 @@ class OrderFiller {
     const { space, caches } = this.#search
     const { slots, given } = space.machine
     const records = this.#records
-    // The main thread must repeat a step that adds to these.
-    const describeEvidence = (): string => JSON.stringify([given.listCaveats(), measureOperations(given, undefined)])
-    const evidence = describeEvidence()
+    const evidence = describeEvidence(given)
     this.#channel.readBatch(terms, 0)
     for (let at = 0; at < states.length; at += slots) {
       for (let slot = 0; slot < slots; slot++) this.#state[slot] = this.#channel.read(slot, states[at + slot] as number)
@@ -64,7 +62,7 @@ class OrderFiller {
     const found = records.take()
     return {
       terms: this.#channel.takeBatch(),
-      records: describeEvidence() === evidence ? found : new Int32Array(states.length / slots).fill(declined),
+      records: describeEvidence(given) === evidence ? found : new Int32Array(states.length / slots).fill(declined),
       ...(this.#impurity !== undefined && { impurity: this.#impurity }),
     }
   }

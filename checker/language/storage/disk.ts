@@ -27,8 +27,8 @@ interface DiskOptions<T> {
   /** The records of the files that are durable when the model starts, by path, such as `{ log: [] }`. By default there are no files. */
   readonly initial?: Files<T> | ((node: Id) => Files<T>)
   /**
-   * The maximum number of crashes in an execution. Defaults to 2, so that one can follow or interrupt the recovery from another. 0 causes a
-   * warning.
+   * The maximum number of crashes in an execution. Defaults to 2, so that one can follow or interrupt the recovery from another. With 0, a
+   * check lists crashes as not tested.
    */
   readonly crashes?: number
   /** The number of calls of `sync` that may fail. Defaults to 0. */

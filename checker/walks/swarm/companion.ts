@@ -8,6 +8,7 @@
 import { Space } from '../../engine/space.ts'
 import type { PropertyKind } from '../../language/trace.ts'
 import { Findings } from '../../search/findings.ts'
+import { describeEvidence } from '../../search/monitored-operations.ts'
 import type { Progress } from '../../search/result.ts'
 import type { Search } from '../../search/search.ts'
 import { traceOf } from '../../search/traces.ts'
@@ -179,9 +180,10 @@ export class SideWalks {
     // A search that has started again lacks the witnesses of these walks, and they would not be reported a second time.
     if (first < counts.walks) return receipt
     counts.walks = first
-    const start = { ...counts, work: swarm.work, found: found.size }
+    const { given } = this.#search.space.machine
+    const start = { ...counts, work: swarm.work, found: found.size, evidence: describeEvidence(given) }
     yield* swarm.run(() => {
-      if (found.size > start.found) return false
+      if (found.size > start.found || describeEvidence(given) !== start.evidence) return false
       receipt = {
         walks: counts.walks - start.walks,
         generated: counts.generated - start.generated,
