@@ -245,6 +245,7 @@ describe('processes', () => {
   it.each<[string, unknown, string]>([
     ['an unknown label', { read: () => 'wirte', write() {} }, 'returned "wirte", which is no label; did you mean "write"?'],
     ['a returned number', { add: (s: { n: number }) => s.n++ }, 'returned a number'],
+    ['a label that an assignment returns', { end: (s: { n: unknown }) => (s.n = 'done') }, 'returned "done" from an assignment'],
     ['an async step', { async read() {} }, 'a step must be synchronous'],
     ['an assignment to at', { read: (_: unknown, me: object) => void Object.assign(me, { at: 'done' }) }, 'return its label'],
     ['the label done', { done() {} }, 'a label cannot be "done"'],

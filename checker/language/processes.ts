@@ -114,6 +114,9 @@ type Process = ProcessState<object>
 
 const endings = ['done', 'crashed']
 
+/** Matches an arrow function whose body is one assignment. It returns the assigned value, which may happen to be a label. */
+const assignmentBody = /^[^=]*=>[\s(]*[\w$.[\]]+\s*=[^=>][^,]*$/
+
 const optionNames = ['respawns', 'idle', 'fair', 'crashes', 'restarts', 'crashesWith', 'first']
 
 class Processes implements ProcessActions {
@@ -197,13 +200,17 @@ class Processes implements ProcessActions {
     if (fair !== false && (fair !== 'each' || receive === undefined)) requireProcessFairness(where, fair)
     this.usesIds ||= receive !== undefined || mayReadArgument(step.then, 2)
     const next = this.labels[this.labels.indexOf(label) + 1] ?? 'done'
+    const isAssignment = assignmentBody.test(String(step.then))
     const isDue = (s: StateObject, id: Id): boolean => {
       const at = this.#locals[id - this.first] && this.#find(s, name, id).at
       if (at !== undefined && !endings.includes(at)) this.#requireLabel(at, `${name}[${id - this.first}].at is`)
       return at === label
     }
     const run = (s: StateObject, id: Id, argument: unknown): void => {
-      const target: unknown = step.then(s, this.#find(s, name, id), argument) ?? next
+      const returned: unknown = step.then(s, this.#find(s, name, id), argument)
+      if (isAssignment && typeof returned === 'string')
+        fail('bad-model', `returned "${returned}" from an assignment; give the step a body in braces`)
+      const target = returned ?? next
       const me = this.#find(s, name, id)
       if (me.at !== label) fail('bad-model', 'assigns `at` of its own process; to go to another step, return its label')
       if (target === 'done' && this.options.respawns) this.#reset(s, name, id)
@@ -308,12 +315,16 @@ function requireClearOptions(name: string, { options, first, members, usesIds }:
     )
 }
 
+/** Lists the values that the `at` of a process can have. */
+export function listLabels(layout: Layout): string[] {
+  return listProcesses(layout).flatMap(([, { labels }]) => [...labels, ...endings])
+}
+
 /**
  * @throws UserError `bad-model` if some source text compares an `at` with a string that resembles a label without being one. Such a
  * comparison is always false, and types reject it only outside `actions`.
  */
-export function rejectMisspeltLabels(layout: Layout, source: string): void {
-  const labels = listProcesses(layout).flatMap(([, { labels }]) => [...labels, ...endings])
+export function rejectMisspeltLabels(labels: readonly string[], source: string): void {
   if (labels.length === 0) return
   const list = (pattern: RegExp): string[] => [...source.matchAll(pattern)].map(([, , text = '']) => text)
   const known = [...labels, ...list(/\bat\s*[:=]\s*(['"])(.*?)\1/g)]

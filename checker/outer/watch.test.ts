@@ -184,3 +184,10 @@ describe('a failure message', () => {
     expect(check(createModel({ ...parts, outside, invariant })).verdict).toBe('violated')
   })
 })
+
+it('rejects a misspelt label in a function outside the model', () => {
+  const define = (label: string): counterpoint.Model =>
+    createModel({ outside: `const isLate = (p) => p.at === '${label}'`, invariant: 's.p.filter(isLate).length < 2' })
+  expect(() => check(define('secnod'))).toThrow('compares `at` with "secnod", which is no label; did you mean "second"?')
+  expect(check(define('second')).verdict).toBe('violated')
+})

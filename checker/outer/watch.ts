@@ -9,7 +9,9 @@
 import { ClosureInspector } from '../../core/closures.ts'
 import { isUserError, UserError } from '../../core/errors.ts'
 import { joinWithAnd } from '../../core/text/quantities.ts'
+import { runWithBlame } from '../language/calls/blame.ts'
 import { calls } from '../language/calls/call.ts'
+import { rejectMisspeltLabels } from '../language/processes.ts'
 import type { Program } from '../language/program.ts'
 import { listParts, type ModelPart, type SampledStep, sampleSteps } from './dependence.ts'
 import { rejectHiddenMessages } from './hidden-messages.ts'
@@ -76,7 +78,13 @@ class Watch {
     this.#instance = instance
     this.#inspector = inspector
     const roots = [...instance.userFunctions, ...Object.values(instance.model.spec)]
-    this.#variables = new OuterVariables(inspector, roots, (source, named) => rejectHiddenMessages(instance.model.name, source, named))
+    const sources: string[] = []
+    this.#variables = new OuterVariables(inspector, roots, (source, named) => {
+      sources.push(source)
+      rejectHiddenMessages(instance.model.name, source, named)
+    })
+    // The compiler has seen only the functions inside the model.
+    runWithBlame(`model ${instance.model.name}`, () => rejectMisspeltLabels(instance.labels, sources.join()))
     this.#interval = this.#variables.all.reduce((sum, { initial }) => sum + initial.size, 0) / 50
   }
 
