@@ -73,7 +73,7 @@ export class CallAdapter implements Adapter {
   }
 
   listGaps(): readonly Gap[] {
-    return this.#gaps
+    return [...this.#gaps, ...this.#time.listGaps()]
   }
 
   /** Stops the system and starts a new one. */

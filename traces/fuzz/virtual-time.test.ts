@@ -4,6 +4,7 @@ import { createServer, type Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import Database from 'libsql'
 import { afterEach, expect, it, vi } from 'vitest'
 import { defineModel, type Model } from '../../checker/index.ts'
 import { clock } from '../../core/clock.ts'
@@ -120,4 +121,16 @@ it('leaves time to fake timers that the adapter installs and removes', async () 
   const actions = { wait: () => vi.advanceTimersByTimeAsync(hourMs) }
   expect((await fuzzTicker({ start, actions, stop: () => void vi.useRealTimers() })).verdict).toBe('conforms')
   expect(setTimeout).toBe(savedSetTimeout)
+})
+
+it.each([
+  ['select unixepoch()', []],
+  ['select 1 where unixepoch() > 0', [{ name: 'real-clock' }]],
+])("has a gap only if a statement compares with SQLite's clock after a sleep: %s", async (sql, gaps) => {
+  const database = new Database(':memory:')
+  const wait = async (): Promise<void> => {
+    await sleep(hourMs)
+    database.prepare(sql).all()
+  }
+  expect((await fuzzTicker({ actions: { wait } })).gaps).toMatchObject(gaps)
 })

@@ -8,7 +8,12 @@ import childProcess from 'node:child_process'
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { Server, Socket } from 'node:net'
+import { type Gap, getGapKind } from '../../core/gaps.ts'
 import { type OpenScope, openScope } from '../../core/open-scope.ts'
+import { AdapterSet } from '../../races/adapters/adapter-set.ts'
+import { ChangedTables } from '../../races/adapters/sqlite/changed-tables.ts'
+import { SqliteClock } from '../../races/adapters/sqlite/sqlite-clock.ts'
+import { adaptSynchronousClients } from '../../races/adapters/sqlite/synchronous-clients.ts'
 import { currentContext } from '../../races/scheduler/context.ts'
 import { withSchedulerRuntime } from '../../races/scheduler/runtime.ts'
 import { SteppedRun } from '../../races/stepped-run.ts'
@@ -31,6 +36,10 @@ const unreportedIo: readonly (readonly [owner: object, names: readonly string[]]
 
 /** The time of successive instances of one implementation. */
 export class VirtualTime {
+  /** The gaps of each run, to which the current one still adds. */
+  readonly #gaps: (readonly Gap[])[] = []
+  /** The adapter that notices comparisons with SQLite's clock, while `#runtime` is open. */
+  #sqlite: AdapterSet | undefined
   /** The patches of timers and clocks, from the first call until `close`. */
   #runtime: OpenScope<void> | undefined
   /** The run of the current instance. */
@@ -49,6 +58,8 @@ export class VirtualTime {
   async call<T>(task: () => Promise<T>): Promise<T> {
     if (this.#isReal) return task()
     const run = this.#run ?? (await this.#beginRun())
+    // A client loads its native code only when the implementation opens a database.
+    await this.#sqlite?.restore()
     let isDone = false
     const result = run.enter('implementation', task)
     const finish = (): void => {
@@ -62,6 +73,12 @@ export class VirtualTime {
       run.release()
     }
     return result
+  }
+
+  /** Lists the statements that have compared with SQLite's real clock after virtual time had outrun it. */
+  listGaps(): Gap[] {
+    const remedy = 'Set realTime: true in the adapter.'
+    return this.#gaps.flat().flatMap((gap) => (getGapKind(gap) === 'real-clock' ? { ...gap, remedy } : []))
   }
 
   /** Runs the work that the calls have deferred briefly. Resolves with whether time is still virtual, so that no real I/O is in flight. */
@@ -85,14 +102,20 @@ export class VirtualTime {
 
   async #beginRun(): Promise<SteppedRun> {
     this.#runtime ??= await openScope((body) => withSchedulerRuntime(() => withUnreportedIoWatched(body), true))
+    if (this.#sqlite === undefined) {
+      this.#sqlite = new AdapterSet([])
+      this.#sqlite.open([(environment) => adaptSynchronousClients(environment, new ChangedTables(), new SqliteClock())], 0)
+    }
     this.#run = new SteppedRun({ io: {} })
+    this.#gaps.push(this.#run.record.gaps)
     await this.#run.begin()
     return this.#run
   }
 
   async #removePatches(): Promise<void> {
-    const runtime = this.#runtime
-    this.#runtime = undefined
+    const [runtime, sqlite] = [this.#runtime, this.#sqlite]
+    this.#runtime = this.#sqlite = undefined
+    await sqlite?.close()
     await runtime?.close()
   }
 }
