@@ -8,7 +8,7 @@ import { canonicalKey, type Json, sameJson } from '../../core/json.ts'
 import type { Replay } from '../document/replay.ts'
 import { outcomeText } from '../replay/replayer.ts'
 import type { ReplayedStep } from '../replay/scenario.ts'
-import { isCallStep, isEffective } from './call-step.ts'
+import { isEffective } from './call-step.ts'
 import { applySimilarSteps, continuations, lastStateOf, type StatePath } from './path.ts'
 import type { WalkResult } from './take-walk.ts'
 
@@ -29,8 +29,6 @@ export async function findRefusalGaps(
   const action = refused && replayed.transitions[refused.planned.of - 1]?.action
   if (refused === undefined || action === undefined) return []
   const { planned, outcome } = refused
-  // A comparison of its own has more to go on than a value that may be constant.
-  if (outcome.kind === 'ok' && isCallStep(planned) && planned.compare !== undefined) return []
   const hasSuccess = (taken: readonly ReplayedStep[], { transitions }: Pick<StatePath, 'transitions'>): boolean =>
     taken.some(
       (step) =>

@@ -6,6 +6,8 @@ import { withWaitLimit } from '../../servers/wait-limit.ts'
 import type { TraceDocument } from '../document/format.ts'
 import { replay } from '../document/replay.ts'
 import { drawable, selfContained } from '../drawing/drawable.ts'
+import { replayOnImplementation } from '../drivers/implementation/run-implementation.ts'
+import { scriptDriver } from '../drivers/implementation/testing/script-driver.ts'
 import { type ImplementationSpec, implementation } from './implementation.ts'
 import { replayOnTarget } from './walked-target.ts'
 
@@ -26,6 +28,7 @@ const model = defineModel({
   properties: (on) => ({ staysCancelled: on.always('a cancelled job stays so', (s) => !s.wasCancelled || s.job === 'cancelled') }),
 })
 const trace = check(model, { bugs: ['overwrites'] }).violations[0]?.trace as TraceDocument
+const unfixed: TraceDocument = { ...selfContained(drawable(replay(model, trace))), bugs: [] }
 
 type Job = { state: string }
 type JobSpec = ImplementationSpec<Job, { job: string }>
@@ -71,10 +74,27 @@ describe('a step that leaves the state unchanged', () => {
   })
 
   it('is observed again if the fixed model still enables it', async () => {
-    const unfixed = { ...selfContained(drawable(replay(model, trace))), bugs: [] }
     const late = await replayWith({ finish: (job) => void setTimeout(overwrite, 10, job) }, [], unfixed)
     const fixed = await replayWith({ finish: (job) => void setTimeout(finishIfRunning, 10, job) }, [], unfixed)
     expect([late.verdict, fixed.verdict]).toEqual(['diverged', 'conforms'])
+  })
+
+  it('is a gap after a fix of the model if its action never has an effect in time', async () => {
+    const run = await replayWith({ finish: (job) => void setTimeout(overwrite, 500, job) }, [], unfixed)
+    expect(run).toMatchObject({ verdict: 'inconclusive', gaps: [{ name: 'always-refused:finish' }] })
+  })
+
+  it.each([
+    ['finish', 'prevented', []],
+    ['Finish', 'inconclusive', ['always-refused:finish']],
+  ])('needs a control walk on a driver that handles %s', { tags: 'slow' }, async (name, verdict, gaps) => {
+    const driver = scriptDriver(`({ action }) => {
+      if (action === 'cancel') s.job = 'cancelled'
+      if (action === '${name}' && s.job === 'running') s.job = 'done'
+      return { state: { job: s.job } }
+    }`)
+    const run = await replayOnImplementation(model, trace, { driver })
+    expect([run.verdict, run.gaps?.map((gap) => gap.name)]).toEqual([verdict, gaps])
   })
 
   /** Returns an action that sends a request without awaiting it. The server answers after a delay, or never. */

@@ -142,11 +142,11 @@ describe('replayOnImplementation', () => {
   const onlyCalls = service('s.charged++', '{ calls: s.calls }')
 
   it.each([
-    ['reproduced', withBug, buggy, 'chargedOnce: '],
+    ['reproduced', withBug, buggy, 'chargedOnce is violated'],
     ['prevented', withBug, correct, 'charge(): charged is 1, but the model predicts 2; 2 of 4 steps were mapped to no call'],
     ['inconclusive', withBug, service('s.charged = 9'), 'charged is 9'],
     ['inconclusive', withBug, onlyCalls, 'the observations would be the same without charges-twice'],
-    ['reproduced', withoutBug, correct, 'chargedOnce: '],
+    ['reproduced', withoutBug, correct, 'chargedOnce is violated'],
     ['inconclusive', withoutBug, onlyCalls, 'depends on variables that were not compared; report charged'],
   ])('reports %s (case %#)', async (verdict, trace, driver, reason) => {
     expect(await replayOnImplementation(payments, trace, { driver })).toMatchObject({ verdict, reason: expect.stringContaining(reason) })
