@@ -30,6 +30,10 @@ export function tableText(checked: TableResult, definition: Table, request: Chec
   )
   const searched = `${plural(searches, 'search', 'searches')} (${plural(distinct, 'state')})`
   const cost = wrap([span(`${plural(cells.length, 'cell')} from ${searched}, ${formatSeconds(seconds)}`)], { width, indent: 2 })
+  const conclusion = [
+    ...summary.flatMap((sentence) => wrap([span(visible(sentence))], { width, indent: 2 })),
+    ...verdictLines(result, request, width),
+  ]
   const lines = [
     ...title,
     ...from,
@@ -43,9 +47,7 @@ export function tableText(checked: TableResult, definition: Table, request: Chec
     ...definitions,
     [],
     ...cost,
-    [],
-    ...summary.flatMap((sentence) => wrap([span(visible(sentence))], { width, indent: 2 })),
-    ...verdictLines(result, request, width),
+    ...(conclusion.length === 0 ? [] : [[], ...conclusion]),
   ]
   return renderLines(lines, colour)
 }
