@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { check, ids, type Trace } from '../../checker/index.ts'
 import { raft } from '../../models/index.ts'
+import { replay } from '../document/replay.ts'
+import { selfContained } from '../drawing/drawable.ts'
 import { withDriverProcess } from './driver-process.ts'
 import type { ProtocolFamily } from './family.ts'
 import type { Guide } from './guide.ts'
@@ -43,6 +45,14 @@ describe('compareWithTrace', () => {
       expect(found.path?.steps.at(-1)).toMatchObject({ action: 'restart', args: [1] })
     },
   )
+
+  it('rejects a trace whose recorded state is malformed', async () => {
+    const saved = selfContained(replay(raft, trace))
+    const damaged = { ...saved, initial: { ...saved.initial, 'server[0]': null } }
+    await expect(withSession([], (session, guide) => compareWithTrace(session, damaged, guide, {}))).rejects.toMatchObject({
+      code: 'bad-trace',
+    })
+  })
 
   it('finds nothing if the driver matches every step', async () => {
     expect(await locate(['forgets-vote'])).toMatchObject({ divergence: null })

@@ -16,6 +16,7 @@ import {
   program,
   simulation,
   type TraceStep,
+  UserError,
 } from '../../checker/index.ts'
 import type { SearchLimits } from '../../checker/internal.ts'
 import { limits, Machine, Space } from '../../checker/internal.ts'
@@ -54,7 +55,7 @@ const maxComparedStates = 200_000
 
 /**
  * Compares real nodes with a model's trace, on the paths that `guide` allows.
- * @throws UserError `bad-driver` if the driver misbehaves
+ * @throws UserError `bad-driver` if the driver misbehaves, or `bad-trace` if the trace records a malformed state
  */
 export async function compareWithTrace(
   nodes: ComparedNodes,
@@ -85,7 +86,12 @@ async function followGuide(
   const graph = new GuidedGraph(instance, bounds, (nodes) => compare.real(nodes, trace))
   let matching: readonly RealPath[] = [graph.initial]
   for (const [step, modelState] of (await listModelStates(trace)).entries()) {
-    const expected = compare.model(modelState, trace)
+    let expected: Json
+    try {
+      expected = compare.model(modelState, trace)
+    } catch {
+      throw new UserError('bad-trace', `the state after step ${step} of the trace is not one of ${trace.model}; save the trace again`)
+    }
     const lastStage = stages.findLastIndex((stage) => stage.step <= step)
     const reached = graph.extend(matching, lastStage)
     if (reached === null) break
