@@ -329,3 +329,19 @@ describe('object identity:', () => {
     expect(check(comparing)).toMatchObject({ distinct: 2, generated: 3 })
   })
 })
+
+it('does not copy the parts of a plain field that a step leaves unchanged', () => {
+  const shop: Model = defineModel({
+    name: 'shop',
+    about: '',
+    state: () => ({ stock: ids(3).map((id) => ({ id, sold: 0 })) }),
+    actions: (on) => ({ sell: on.action({ then: (s) => void (s.stock[0] as { sold: number }).sold++ }) }),
+    properties: () => ({}),
+  })
+  const sim = simulation(program(shop))
+  const sell = (state: State): State => sim.transitions(state)[0]?.after as State
+  const findLast = ([stock]: State): unknown => (stock as readonly unknown[])[2]
+  const once = sell(first(sim))
+  expect(findLast(once)).toEqual({ id: 2, sold: 0 })
+  expect(findLast(sell(once))).toBe(findLast(once))
+})
