@@ -1,5 +1,6 @@
 /** Building and shrinking paths through a model. */
 import type { Json, Simulation, State, Transition } from '../../checker/index.ts'
+import { createInterpreter } from '../../checker/internal.ts'
 import { pick } from '../../core/collections.ts'
 import { canonicalKey } from '../../core/json.ts'
 import type { AdaptedTransition } from '../document/adapt-trace.ts'
@@ -20,6 +21,12 @@ export function initialPaths(sim: Simulation): readonly StatePath[] {
 /** Returns the steps from a state that stay within the boundary. */
 export function listSteps(sim: Simulation, state: State): readonly Transition[] {
   return sim.transitions(state).filter(({ after }) => sim.inside(after))
+}
+
+/** Returns a simulation that lists only the selected steps. It does not call the model for the others. */
+export function selectSteps(sim: Simulation, isSelected: (step: Pick<Transition, 'action' | 'process'>) => boolean): Simulation {
+  const { transitions } = createInterpreter(sim.program, (step, run) => (isSelected(step) ? run() : []))
+  return { ...sim, transitions }
 }
 
 /** Returns all one-step extensions of a path that stay within the boundary. */
