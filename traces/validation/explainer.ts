@@ -73,7 +73,8 @@ export class Explainer {
   *search({ lifted, forbids, maxPairs = Number.POSITIVE_INFINITY }: Attempt): Generator<SearchProgress, LogExplanation, void> {
     const { events, limits, options } = this
     const instance = this.instantiate(lifted)
-    const constraints = constraintsOf(instance, events, options.where)
+    // An earlier search has checked all events, and a trial with larger bounds may reach only a few.
+    const constraints = constraintsOf(instance, events, options.where, Number.isFinite(maxPairs))
     const hidden = hiddenActions(instance, options.hidden, options.where)
     const machine = new Machine(
       { ...instance, shape: withWholeSets(instance.shape), direct: null, boundary: null, properties: new Map() },
@@ -97,7 +98,7 @@ export class Explainer {
     const { explained, pairs } = search
     const path = search.path()
     const taken = path.steps.filter((step) => step.instance >= 0)
-    const constraint = constraints[explained]
+    const constraint = constraints.at(explained)
     return {
       instance,
       lifted,

@@ -55,3 +55,13 @@ it('is inconclusive if larger bounds allow ever more hidden steps', { tags: 'slo
   expect(found).toMatchObject({ verdict: 'inconclusive', limit: 'bounds', lifted: {} })
   expect(showValidation(found)).toContain('--set')
 })
+
+it('compiles the last event of a log equally often, however many times a bound is raised', () => {
+  const countReads = (ticks: number): number => {
+    let reads = 0
+    const last = Object.defineProperty({}, 'action', { enumerable: true, get: () => ++reads && 'ring' })
+    expect(validate(clock, [...Array<LogEvent>(ticks).fill({ action: 'tick' }), last]).verdict).toBe('explained')
+    return reads
+  }
+  expect(countReads(150)).toBe(countReads(15))
+})
