@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest'
 import type { Json } from '../../core/json.ts'
 import type { AnyRaceOptions } from '../options.ts'
 import { InjectedFault } from '../scheduler/faults.ts'
-import { thrownKey } from './outcome.ts'
-import { hasStatus, isConflict, isDefect, isFailure, isRejection } from './refusal.ts'
+import { type RaceOutcome, thrownKey } from './outcome.ts'
+import { hasStatus, isConflict, isDefect, isFailure, isRejection, listNewServerErrors } from './refusal.ts'
 
 const named = (name: string, message = 'failed'): Error => Object.assign(new Error(message), { name })
 
@@ -101,4 +101,11 @@ it.each<[string, Json | Error, string, boolean]>([
 ])('isFailure judges %s', (_, value, serverError, expected) => {
   const copy = value instanceof Error ? { [thrownKey]: value.message } : value
   expect(isFailure(value, copy, ['another error', serverError])).toBe(expected)
+})
+
+it('reads the serial outcomes only if a call has answered with a 5xx status', () => {
+  let reads = 0
+  const serial = [Object.defineProperty({}, 'results', { get: () => ++reads && { a: { status: 200 } } }) as RaceOutcome]
+  expect([listNewServerErrors({ a: { status: 200 } }, serial), reads]).toEqual([[], 0])
+  expect([listNewServerErrors({ a: { status: 500 } }, serial), reads]).toEqual([['a'], 1])
 })

@@ -31,8 +31,9 @@ export function hasStatus(value: unknown, minStatus: number): boolean {
 
 /** Lists the calls that answer with a 5xx status, unless some call does so in a serial outcome too. */
 export function listNewServerErrors(results: Readonly<Record<string, unknown>>, serial: readonly RaceOutcome[]): string[] {
-  const isUsual = serial.some((other) => Object.values(other.results).some((result) => hasStatus(result, 500)))
-  return isUsual ? [] : Object.keys(results).filter((name) => hasStatus(results[name], 500))
+  const failed = Object.keys(results).filter((name) => hasStatus(results[name], 500))
+  const isUsual = failed.length > 0 && serial.some((other) => Object.values(other.results).some((result) => hasStatus(result, 500)))
+  return isUsual ? [] : failed
 }
 
 /** Lists the HTTP statuses of a value, its own first. The errors of HTTP clients have one in `response`, and those of Boom in `output`. */

@@ -226,7 +226,8 @@ function* findRaces(trace: readonly StepChoice[]): Generator<{ readonly position
   const upTo = (index: number): bigint => (before[index] as bigint) | bit(index)
   for (const [later, step] of trace.entries()) {
     let mine = step.causes.reduce((set, cause) => set | upTo(cause), 0n)
-    for (let position = later - 1; position >= 0; position--) {
+    const allEarlier = bit(later) - 1n
+    for (let position = later - 1; position >= 0 && mine !== allEarlier; position--) {
       if ((mine & bit(position)) !== 0n || !conflicts(trace[position] as StepChoice, step)) continue
       const initials: string[] = []
       // The steps that move in front of the earlier one: those in between that do not depend on it, and the later one.
