@@ -6,7 +6,7 @@ import { blameModel } from '../../checker/internal.ts'
 import { type CanonicalKey, createCanonicalKey, isPlainContainer } from '../../core/canonical-key.ts'
 import { thrownText } from '../../core/errors.ts'
 import { createGap, type Gap } from '../../core/gaps.ts'
-import { plain } from '../../core/json.ts'
+import { revealed } from '../../core/json.ts'
 import { locateFrameFolders } from '../../core/package-folders.ts'
 import { type Frame, framesOf } from '../../core/stack-frames.ts'
 import { joinWithAnd } from '../../core/text/quantities.ts'
@@ -187,7 +187,7 @@ const requireJson: CanonicalKey = createCanonicalKey({
 
 /**
  * Converts a value to JSON for comparison: undefined becomes null, keys are sorted and slot families become arrays. Returns a copy, because
- * the implementation may mutate the original later.
+ * the implementation may mutate the original later. The copy is not frozen, which would cost more than its comparison.
  *
  * @param what Describes the value's source, for the error message.
  * @throws UserError `not-plain-data` if the value cannot be represented as JSON
@@ -195,7 +195,7 @@ const requireJson: CanonicalKey = createCanonicalKey({
 export function toPlainJson(value: unknown, what: string): Json {
   const copy = deepCopy(value ?? null)
   requireJson(copy, what)
-  return plain(copy, what)
+  return revealed(copy, what) as Json
 }
 
 function deepCopy(value: unknown): unknown {

@@ -2,7 +2,7 @@
 
 import { type Json, type Model, type Simulation, type State, UserError } from '../../checker/index.ts'
 import { badHistoryOption } from '../../core/history-options.ts'
-import { sameJson } from '../../core/json.ts'
+import { plain, sameJson } from '../../core/json.ts'
 import { booleanRule, validateOptions } from '../../core/options.ts'
 import type { AdaptedTransition } from '../document/adapt-trace.ts'
 import type { Replay } from '../document/replay.ts'
@@ -227,7 +227,7 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
           kind: 'operation',
           actor: process === null ? 'environment' : String(process),
           operation: resolvedAction.call,
-          argument: argumentList,
+          argument: plain(argumentList),
         },
         text,
         of: i + 1,

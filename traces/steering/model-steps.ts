@@ -4,6 +4,7 @@ import { type ClusterActionSpec, isDuration } from '../../cluster/model-options.
 import { type AnyClusterOptions, selectNodes } from '../../cluster/options.ts'
 import { listRoles } from '../../cluster/programs/options.ts'
 import { UserError } from '../../core/errors.ts'
+import { plain } from '../../core/json.ts'
 import { nearest } from '../../core/names.ts'
 import type { AdaptedTransition } from '../document/adapt-trace.ts'
 import { stepText } from '../document/replay.ts'
@@ -120,7 +121,7 @@ export function mapStep(
         ? others.length > 1
           ? others
           : others[0]
-        : callUserFunction(`${cluster.name}: actions.${action}.value`, () => spec.value?.(...args))
+        : plain(callUserFunction(`${cluster.name}: actions.${action}.value`, () => spec.value?.(...args)))
     return { do: 'call', node, name, ...(value !== undefined && { value }) }
   }
   if (name === 'crash' || name === 'restart') return { do: name, node }
