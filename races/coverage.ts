@@ -18,7 +18,7 @@ import { createGap, describeGap, type Gap } from '../core/gaps.ts'
 import { redact } from '../core/redact.ts'
 import { joinWithAnd, plural } from '../core/text/quantities.ts'
 import { clip } from '../core/text/text.ts'
-import { describeHostLimit, probeHost } from '../runtime/host.ts'
+import { probeHost } from '../runtime/host.ts'
 import type { RequestGuard } from './adapters/http/request-guard.ts'
 import { SharedConnections } from './adapters/shared-connections.ts'
 import type { AnyRaceOptions, RaceSearchResult } from './options.ts'
@@ -81,8 +81,6 @@ export class RunCaveats {
     // A single schedule cannot show that a pool has no other connection.
     if (!this.isReplay && !separate) this.#connections.add(run)
     for (const note of run.notes) this.notes.add(note)
-    if (check === undefined && observe === undefined && !probeHost().updatesImports)
-      this.untested.add(`Changes to files may have gone unnoticed, because ${describeHostLimit('functions that are imported by name')}.`)
     for (const sentence of run.untested) this.untested.add(sentence)
     if (run.callClock.hasStrayReading)
       this.untested.add(

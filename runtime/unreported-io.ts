@@ -11,6 +11,7 @@ import http from 'node:http'
 import https from 'node:https'
 import net from 'node:net'
 import { types } from 'node:util'
+import { probeHost } from './host.ts'
 import type { AnyFunction, Patches } from './patches.ts'
 
 export interface UnreportedIo {
@@ -65,6 +66,8 @@ function listIoFunctions(): IoFunctions[] {
 /** Reports I/O to the observer of the running code, until `patches` is restored. */
 export function watchUnreportedIo(patches: Patches, findObserver: () => UnreportedIoObserver | undefined): void {
   const isFetchNative = fetch === nativeFetch
+  if (!probeHost().updatesImports)
+    watchImportedWrites(patches, () => findObserver()?.onUnreported?.({ what: files, kind: 'synchronous' }, () => false))
   for (const [owners, names, what, kind] of listIoFunctions()) {
     const start = (args: unknown[], proceed: (args: unknown[]) => unknown): object =>
       startIo(findObserver(), { what, kind }, args, proceed) as object
@@ -83,6 +86,30 @@ export function watchUnreportedIo(patches: Patches, findObserver: () => Unreport
     patches.interpose(bun, 'sleep', (original) => (delay: number | Date) => {
       if (findObserver() === undefined) return original(delay as never)
       return new Promise((resolve) => void setTimeout(resolve, typeof delay === 'number' ? delay : delay.getTime() - Date.now()))
+    })
+}
+
+/**
+ * Calls `observe` before each synchronous write to a file, even if its function was imported by name, which no patch reaches on Deno. It
+ * is called by the condition of a breakpoint, which never pauses. The other changes to files go through the patched functions of `Deno`.
+ */
+function watchImportedWrites(patches: Patches, observe: () => void): void {
+  const session = new (process.getBuiltinModule('node:inspector').Session)()
+  const writers = [fs.writeFileSync, fs.openSync]
+  const handOver = 'counterpoint.writes'
+  Reflect.set(globalThis, handOver, { writers, observe })
+  session.connect()
+  patches.onRestore(() => {
+    session.disconnect()
+    Reflect.deleteProperty(globalThis, handOver)
+  })
+  session.post('Debugger.enable')
+  // Nothing could resume from a `debugger` statement in the user's code.
+  session.post('Debugger.setBlackboxPatterns', { patterns: ['^(file|https?):'] })
+  const condition = `void globalThis['${handOver}'].observe()`
+  for (const i of writers.keys())
+    session.post('Runtime.evaluate', { expression: `globalThis['${handOver}'].writers[${i}]` }, (error, reply) => {
+      if (error === null) session.post('Debugger.setBreakpointOnFunctionCall', { objectId: reply.result.objectId, condition })
     })
 }
 

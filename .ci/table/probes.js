@@ -6,10 +6,11 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import crypto from 'node:crypto'
 import { once } from 'node:events'
-import fs from 'node:fs'
+import fs, { appendFileSync, writeFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import http from 'node:http'
 import net from 'node:net'
+import { devNull } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
@@ -243,6 +244,8 @@ export const probes = {
     probeIo(() => fs.promises.readFile(ownFile)),
     probeIo(() => readFile(ownFile)),
     probeIo(() => fs.rmSync(`${ownFile}.absent`, { force: true })),
+    probeIo(() => writeFileSync(devNull, 'text')),
+    probeIo(() => appendFileSync(devNull, 'text')),
     probeIo(() => promisify(crypto.pbkdf2)('password', 'salt', 1, 8, 'sha1')),
     // This takes as long as a real hash, so it ends after the run has gone idle.
     probeIo(() => savedPbkdf2('password', 'salt', 20_000, 8, 'sha1')),
