@@ -5,7 +5,7 @@ export interface ClusterViolation {
   readonly property: string
   /** The property's explanation, or an empty string if it gave none. */
   readonly message: string
-  /** What the property requires, if it has a description. */
+  /** The description of the violated property, if it has one. */
   readonly sentence?: string
   readonly cause?: unknown
   /** Present if the run never settled. It lists the requests that had long been waiting for a response, if the run has a log. */

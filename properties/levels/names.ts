@@ -32,5 +32,5 @@ export const finalStateLevels: readonly LevelName[] = ['eventual', 'no-lost-writ
 /** The levels to which the option `versions` applies. */
 export const writeOrderLevels: readonly LevelName[] = [...sessionLevels, ...finalStateLevels]
 
-/** What the level `linearizable` requires. The other levels have an `about`. */
+/** The definition of linearizability, for reports. Each other level has its definition in `about`. */
 export const linearizability: string = 'each operation appears to take effect at one instant between its call and its return'

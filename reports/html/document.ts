@@ -332,7 +332,7 @@ export interface TransactionsView {
   /** The proof, one sentence per line. */
   readonly explanation: readonly string[]
   readonly transactions: readonly TransactionBar[]
-  /** What runs the transactions, such as `process` or `client`. */
+  /** The noun for a transaction's session in labels, such as `process` or `client`. */
   readonly actor: string
   /** The edges of the cycle in order, followed by other dependencies among its transactions. */
   readonly edges: readonly DependencyEdge[]

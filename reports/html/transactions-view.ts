@@ -23,7 +23,7 @@ import { drawFaults, tones } from './history-view.ts'
 /** The maximum number of transactions in the view. Those nearest to the cycle are chosen. */
 const transactionsMax = 2000
 
-/** What a view needs to know about transactions besides their table. */
+/** The metadata of a transaction history that its table does not hold. */
 export interface TransactionContext {
   readonly actor: string
   readonly faults: readonly FaultEvent[]

@@ -8,7 +8,7 @@ export interface NumberedEdge extends DependencyEdge {
 }
 
 export interface ProofProperties {
-  /** What runs the transactions, such as `process`. */
+  /** The noun for a transaction's session in labels, such as `process`. */
   readonly actor: string
   readonly transactions: readonly TransactionBar[]
   readonly edges: readonly NumberedEdge[]
