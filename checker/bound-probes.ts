@@ -51,7 +51,7 @@ export interface PreparedSearch {
   readonly run: Generator<Progress, CheckResult, void>
 }
 
-type PrepareSearch = (instance: Program, options: CheckOptions) => PreparedSearch
+export type PrepareSearch = (instance: Program, options: CheckOptions) => PreparedSearch
 
 /**
  * The unit in which probes are limited. It bounds the work of evaluating the model, the states of a breadth-first search, and the total
@@ -124,7 +124,7 @@ export interface ProbeConclusion {
 }
 
 /** The result of one search. */
-interface ProbeOutcome {
+export interface ProbeOutcome {
   /**
    * The finding, or the reason why the search ended without one. `exhausted`: the allowance is spent. `unusable`: the model rejects the
    * raised constant, or the search was not needed. A `Limit` ends all probes.

@@ -3,26 +3,19 @@
  * a liveness property shows that the model works. An action that the constants switch off is part of the scope instead, as is
  * a step that only a known bug adds.
  */
-import { pick } from '../core/collections.ts'
 import { createGap, type Gap } from '../core/gaps.ts'
-import { finish } from '../core/generators.ts'
-import { defaultTimeMs, runProbe, unit } from './bound-probes.ts'
 import type { ProgramAction } from './language/actions.ts'
-import { watchCheck } from './language/calls/model-scope.ts'
 import { resolveConstants } from './language/constants.ts'
-import { programOptionNames } from './language/options.ts'
 import type { Program } from './language/program.ts'
 import { isSetByUser } from './language/select-constants.ts'
 import { classifyAction } from './liveness/causes.ts'
+import { probeWithoutProperties, sampleShare } from './plain-probe.ts'
 import { prepareSearch } from './run-search.ts'
 import type { CheckResult } from './search/result.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
-import { replaceProperties } from './triggers.ts'
 
 /** The units of `bound-probes.ts` for each search with a raised constant. */
 const share = 0.5
-/** The units for the walks that stand in for those of a sample, which do not count their actions. */
-const sampleShare = 12
 
 /** @param result the result of a complete search that holds, or of an accepted sample */
 export function findDeadActions(instance: Program, options: CheckOptions, { actions, ineffective, sample }: CheckResult): Gap[] {
@@ -86,12 +79,6 @@ function listLargerScopes({ model, constants }: Program, options: CheckOptions):
   return scopes.map((raise) => ({ ...options.constants, ...raise }))
 }
 
-/** Searches briefly without any property. */
-function countActions(instance: Program, given: CheckOptions, units: number): CheckResult['actions'] {
-  const plain = { symmetry: false, reduce: false, checkPurity: false, timeMs: defaultTimeMs } as const
-  const options = { ...pick(given, [...programOptionNames, 'strategy', 'signal', 'memoryBytes']), ...plain }
-  const run = runProbe(instance, options, { share: units, maxStates: units * unit.states }, (variant, all) =>
-    prepareSearch({ ...replaceProperties(variant, () => []), done: null }, all),
-  )
-  return finish(watchCheck(instance.model, false, run)).actions ?? {}
+function countActions(instance: Program, options: CheckOptions, units: number): CheckResult['actions'] {
+  return probeWithoutProperties(instance, options, units, prepareSearch).actions ?? {}
 }

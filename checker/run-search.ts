@@ -1,6 +1,7 @@
 /** Assembles one planned search, runs its strategy and builds its result. */
 import { mergeCaveats } from '../core/caveats.ts'
 import { UserError } from '../core/errors.ts'
+import type { Gap } from '../core/gaps.ts'
 import { iterateHaltable, recoverLimit } from '../core/halt.ts'
 import type { PreparedSearch } from './bound-probes.ts'
 import { addProof, buildResult, overallVerdict } from './build-result.ts'
@@ -15,7 +16,8 @@ import type { Strategy } from './language/trace.ts'
 import { claimsOf, decideLiveness } from './liveness/decide.ts'
 import { findLassosAtLimit } from './liveness/partial.ts'
 import { findMisspeltFields, toMisspellingGap } from './misspelt.ts'
-import { downgradeReason, planSearch, type SearchPlan, type WalkSettings } from './plan.ts'
+import { probeWithoutProperties, sampleShare } from './plain-probe.ts'
+import { downgradeReason, planSearch, type SearchPlan, swarmDefaults, type WalkSettings } from './plan.ts'
 import { Inference } from './reduction/inference/inference.ts'
 import { joinLinkedFields } from './reduction/symmetry/joined-shape.ts'
 import { SymmetryReduction } from './reduction/symmetry/reduction.ts'
@@ -26,7 +28,7 @@ import { summarizeCheck } from './search/caveats.ts'
 import { Findings } from './search/findings.ts'
 import { listUnreturnedOperations } from './search/monitored-operations.ts'
 import { NetworkWatch } from './search/network-watch.ts'
-import type { CheckResult, Limit, Progress } from './search/result.ts'
+import { type CheckResult, countExpandedStates, type Limit, type Progress } from './search/result.ts'
 import { type Exploration, enumerateInitialStates, progressOf, type Search, type SearchRun } from './search/search.ts'
 import { verifyObsoleteInSpace, verifyObsoleteInTrace } from './search/verify-obsolete.ts'
 import { settingsOf } from './settings.ts'
@@ -96,12 +98,26 @@ export function* runSearch(
     reviewProperties(result, instance.tlc !== null),
     { gaps: isAdvised && result.misspelt.length > 0 ? findMisspeltFields(search.space.machine).map(toMisspellingGap) : [] },
     { gaps: isAdvised && complete ? networks.unhandled.listGaps() : [] },
+    { gaps: isAdvised && !complete && result.sample?.isAccepted ? listUnhandledInSample(instance, options, networks, result) : [] },
     { gaps: isAdvised && (complete || result.sample?.isAccepted) ? listUnreturnedOperations(search, complete) : [] },
     search.reduction?.caveats ?? {},
     { warnings: result.limit === 'memory' && limits.wasHeapFull() ? [fullHeapWarning] : [] },
   ])
   const reduction = networks.describeReduction(downgradeReason(plan, 'reduce'), downgradeReason(plan, 'infer'), result)
   return summarizeCheck({ ...result, unreduced: downgradeReason(plan, 'symmetry'), ...reduction, ...caveats })
+}
+
+/** Returns the gaps for the messages that the expanded states of a sample hold, but that neither they nor random walks accept. */
+function listUnhandledInSample(instance: Program, options: CheckOptions, { unhandled }: NetworkWatch, result: ResultBeforeCaveats): Gap[] {
+  const expanded = countExpandedStates(result)
+  if (unhandled.listGaps(expanded).length === 0) return []
+  // Swarm walks run on ordinary objects, where nothing records the accepted messages.
+  probeWithoutProperties(instance, { ...options, strategy: 'random' }, sampleShare, (variant, all) => {
+    const walks = prepareSearch(variant, { ...all, maxDepth: swarmDefaults.maxDepth })
+    unhandled.addWalks(walks.search.space)
+    return walks
+  })
+  return unhandled.listGaps(expanded)
 }
 
 /** Adds the lassos in the part of the state graph that an unfinished search has explored. */

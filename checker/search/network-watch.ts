@@ -6,7 +6,7 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import { MismatchError } from '../memo/tiers.ts'
 import type { Checkpoint, Journal } from './checkpoint.ts'
 import { hasManyIdleSteps } from './reduce-advice.ts'
-import type { CheckResult, Progress } from './result.ts'
+import { type CheckResult, countExpandedStates, type Progress } from './result.ts'
 import type { Search, SearchRun } from './search.ts'
 import { UnhandledMessages } from './unhandled-messages.ts'
 
@@ -73,9 +73,7 @@ export class NetworkWatch {
         reduce: { status: 'applied', ...(this.#search.inference && { isInferred: true }), ...(notInferred !== null && { notInferred }) },
       }
     if (result.limit === null || result.violations.length > 0) return {}
-    // The last level has not been expanded, and the one before it only in part.
-    const expanded = result.levels.slice(0, -2).reduce((sum, states) => sum + states, 0)
-    return this.#wouldGain(Math.min(expanded, advisedFromStates)) ? { reduce: { status: 'suggested' } } : {}
+    return this.#wouldGain(Math.min(countExpandedStates(result), advisedFromStates)) ? { reduce: { status: 'suggested' } } : {}
   }
 
   #requireSound(): void {

@@ -341,3 +341,8 @@ export interface RedundantField {
   /** The kind of slot to use for the field, so that differences in order and sharing are ignored. */
   readonly slot: 'bag' | 'cell' | 'set'
 }
+
+/** Counts the states in the levels that an unfinished search has fully expanded, which are all but the last two. */
+export function countExpandedStates({ levels }: Pick<CheckResult, 'levels'>): number {
+  return levels.slice(0, -2).reduce((sum, states) => sum + states, 0)
+}

@@ -99,6 +99,35 @@ describe('a complete search warns of a kind of message that no handler accepts',
   })
 })
 
+describe('a sample', () => {
+  /** The counters make the search too large to finish. The handler accepts a commit once the first has reached `from`. */
+  const sample = (from: number): CheckResult =>
+    check(
+      defineModel({
+        name: 'counters',
+        about: '',
+        state: () => ({ sent: 0, counts: { 0: 0, 1: 0, 2: 0, 3: 0, 4: 0, 5: 0 }, net: network<string>({ nodes: 2 }) }),
+        actions: (on) => ({
+          send: on.action({ when: (s) => s.sent < 2, then: (s) => s.net.send(0, 1, phases[s.sent++] as string) }),
+          count: on.action({ each: [0, 1, 2, 3, 4, 5] as const, when: (s, i) => s.counts[i] < 30, then: (s, i) => void s.counts[i]++ }),
+          receive: on.receive('net', { when: (s, _to, message) => message === phases[0] || s.counts[0] >= from, then: () => {} }),
+        }),
+        properties: (on) => ({ safe: on.always((s) => s.sent < 3) }),
+      }),
+      withSettings({ sampleSeconds: 0.2 }, { requireExhaustive: false }),
+    )
+
+  it('is not accepted if a message is never handled', { tags: 'slow' }, () => {
+    const result = sample(31)
+    expect([result.sample?.isAccepted, listCauses(result)]).toEqual([false, [describeUnhandled('"commit" in the sample')]])
+  })
+
+  it('is accepted if only walks get far enough to handle it', { tags: 'slow' }, () => {
+    const result = sample(30)
+    expect(result.sample).toMatchObject({ isAccepted: true, depth: expect.toSatisfy((depth: number) => depth < 30) })
+  })
+})
+
 describe('there is no gap for an unaccepted message', () => {
   const readsReplies: Variation = { invariant: (s) => s.net.pending(1).length < 4 }
   const terms = [1, 0].map((term) => ({ kind: 'vote', term, value: `v${term}` }))

@@ -20,6 +20,8 @@ import { findUnacceptedKinds, type MessageKind, type MessageOutline, outlineMess
 
 export class UnhandledMessages {
   readonly #space: Space
+  /** The spaces whose accepted messages count: that of the search, and those of further walks. */
+  readonly #spaces: Space[]
   /** The networks whose handlers select messages, or that have no handler. */
   readonly #networks: readonly ProgramNetwork[]
   /** The coverage before the search was resumed. `undefined` if its checkpoint has none, so that nothing can be concluded. */
@@ -28,6 +30,7 @@ export class UnhandledMessages {
   constructor(space: Space, saved: Checkpoint | undefined) {
     const { program } = space.machine
     this.#space = space
+    this.#spaces = [space]
     this.#networks = program.networks.filter((network) => mayRefuseKinds(listGuards(program, network)))
     this.#earlier = saved === undefined ? {} : saved.messages
   }
@@ -37,31 +40,41 @@ export class UnhandledMessages {
     return this.#earlier && Object.fromEntries(this.#networks.map((network) => [network.name, this.#measureCoverage(network)]))
   }
 
-  /** Returns a gap for each kind of message that is sent but never accepted. Call it only after a complete search. */
-  listGaps(): Gap[] {
+  /** Also counts the messages that are accepted in another space of the same model. */
+  addWalks(space: Space): void {
+    this.#spaces.push(space)
+  }
+
+  /**
+   * Returns a gap for each kind of message that is sent but never accepted.
+   * @param expanded the number of states whose messages were offered to the handlers, if the search is incomplete
+   */
+  listGaps(expanded: number = this.#space.table.size): Gap[] {
+    const where = expanded < this.#space.table.size ? ' in the sample' : ''
     // A property that was not selected may be the one that reads the messages.
     if (this.#earlier === undefined || this.#space.machine.program.unchecked.length > 0) return []
     return this.#networks.flatMap((network) =>
-      this.#findUnhandledKinds(network).map(({ names, description }) =>
+      this.#findUnhandledKinds(network, expanded).map(({ names, description }) =>
         createGap('unhandled-message', {
           subject: [network.name, ...names].join('.'),
-          cause: `No handler of ${network.name} ever accepts a message ${description}, although one is sent.`,
+          cause: `No handler of ${network.name} ever accepts a message ${description}${where}, although one is sent.`,
         }),
       ),
     )
   }
 
   #measureCoverage({ name, usage }: ProgramNetwork): MessageCoverage {
-    const { program, actions } = this.#space.machine
     const { accepted = [], inspected = [] } = this.#earlier?.[name] ?? {}
-    const envelopes = program.actions.flatMap(({ receives }, action) => (receives === name ? [...(actions.received[action] ?? [])] : []))
+    const envelopes = this.#spaces.flatMap(({ machine: { program, actions } }) =>
+      program.actions.flatMap(({ receives }, action) => (receives === name ? [...(actions.received[action] ?? [])] : [])),
+    )
     return {
       accepted: uniqBy([...accepted, ...envelopes.map(outlineEnvelope)], (outline) => canonicalKey(outline)),
       inspected: [...new Set([...inspected, ...usage.inspectedNodes])].sort((a, b) => a - b),
     }
   }
 
-  #findUnhandledKinds(network: ProgramNetwork): MessageKind[] {
+  #findUnhandledKinds(network: ProgramNetwork, expanded: number): MessageKind[] {
     const { program, values } = this.#space.machine
     const { accepted, inspected } = this.#measureCoverage(network)
     // The model may read the messages to a node instead of receiving them, as is common for the replies to clients.
@@ -81,13 +94,13 @@ export class UnhandledMessages {
       return findUnacceptedKinds([...envelopes].map(outlineEnvelope), accepted).filter(({ names }) => !isNamedIn(source, names))
     }
     // The interned values include those of states that were pruned by the boundary, or from which obsolete messages were then removed.
-    return findKinds(new Array(values.sizeOf(slot)).keys()).length === 0 ? [] : findKinds(this.#listStoredValues(slots))
+    return findKinds(new Array(values.sizeOf(slot)).keys()).length === 0 ? [] : findKinds(this.#listStoredValues(slots, expanded))
   }
 
-  /** Returns the value IDs that these slots have in the visited states, or had before the filter of the search discarded a message. */
-  #listStoredValues(slots: readonly number[]): Set<number> {
+  /** Returns the value IDs that these slots have in the expanded states, or had before the filter of the search discarded a message. */
+  #listStoredValues(slots: readonly number[], expanded: number): Set<number> {
     const ids = new Set(slots.flatMap((slot) => this.#space.filter?.listFilteredValues(slot) ?? []))
-    for (let id = 0; id < this.#space.table.size; id++) {
+    for (let id = 0; id < expanded; id++) {
       const state = this.#space.peek(id)
       for (const slot of slots) ids.add(state[slot] as number)
     }

@@ -1,0 +1,22 @@
+/** A brief search that checks no property. It only shows what a model can do. */
+import { pick } from '../core/collections.ts'
+import { finish } from '../core/generators.ts'
+import { defaultTimeMs, type PrepareSearch, type ProbeOutcome, runProbe, unit } from './bound-probes.ts'
+import { watchCheck } from './language/calls/model-scope.ts'
+import { programOptionNames } from './language/options.ts'
+import type { Program } from './language/program.ts'
+import type { CheckOptions } from './strategies/check-options.ts'
+import { replaceProperties } from './triggers.ts'
+
+/** The units for the walks that stand in for those of a sample, which record neither their actions nor their messages. */
+export const sampleShare = 12
+
+/** @param units the allowance, in the units of `bound-probes.ts` */
+export function probeWithoutProperties(instance: Program, given: CheckOptions, units: number, prepare: PrepareSearch): ProbeOutcome {
+  const plain = { symmetry: false, reduce: false, checkPurity: false, timeMs: defaultTimeMs } as const
+  const options = { ...pick(given, [...programOptionNames, 'strategy', 'signal', 'memoryBytes']), ...plain }
+  const run = runProbe(instance, options, { share: units, maxStates: units * unit.states }, (variant, all) =>
+    prepare({ ...replaceProperties(variant, () => []), done: null }, all),
+  )
+  return finish(watchCheck(instance.model, false, run))
+}
