@@ -46,7 +46,16 @@ it.each([
   const written = readFileSync(path, encoding)
   expect(removeBlock(written)).toBe(removeBlock(text))
   expect(written).toContain(`sold' = sold + 0${text.endsWith('\r\n') ? '\r\n' : '\n'}`)
-  expect(readdirSync(dirname(path))).toEqual(['Shop.cfg', 'Shop.tla'])
+  expect(readdirSync(dirname(path))).toEqual(['Shop.cfg', ...(removeBlock(text) === text ? [] : ['Shop.old']), 'Shop.tla'])
+})
+
+it('translate keeps the edits of a block in a copy, which a second run does not replace', async () => {
+  const edited = shop.replace('vars ==', 'Mine == TRUE\nvars ==')
+  const path = writeShop(edited)
+  expect((await runCli(['translate', path])).stdout).toContain('wrote the translation; the previous file is Shop.old')
+  await runCli(['translate', path])
+  expect(readFileSync(path, 'utf8')).not.toContain('Mine')
+  expect(readFileSync(join(dirname(path), 'Shop.old'), 'utf8')).toBe(edited)
 })
 
 it('translate keeps a symbolic link and the permissions', async () => {

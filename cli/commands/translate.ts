@@ -1,5 +1,5 @@
 /** `counterpoint translate`: writes the translation of a PlusCal algorithm. */
-import { relative, resolve } from 'node:path'
+import { basename, relative, resolve } from 'node:path'
 import { escapeInvisible } from '../../core/text/characters.ts'
 import { writeTranslation } from '../../tla/pluscal/write.ts'
 import { exitStatus } from '../io.ts'
@@ -7,8 +7,9 @@ import type { Command } from './command.ts'
 
 export const defineTranslate: Command = (command, io, end) => {
   command.addHelpText('after', '\nExamples:\n  counterpoint translate Spec.tla').action((file: string) => {
-    const hasChanged = writeTranslation(relative(process.cwd(), resolve(io.cwd, file)))
-    io.stdout.write(`${escapeInvisible(file)}: ${hasChanged ? 'wrote the translation' : 'the translation is up to date'}\n`)
+    const { hasChanged, backup } = writeTranslation(relative(process.cwd(), resolve(io.cwd, file)))
+    const outcome = hasChanged ? 'wrote the translation' : 'the translation is up to date'
+    io.stdout.write(`${escapeInvisible(`${file}: ${outcome}${backup ? `; the previous file is ${basename(backup)}` : ''}`)}\n`)
     end(exitStatus.holds)
   })
 }

@@ -1,5 +1,5 @@
 /** Writes a translation into the user's file. */
-import { accessSync, constants, existsSync, readFileSync } from 'node:fs'
+import { accessSync, constants, copyFileSync, existsSync, readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { TextDecoder } from 'node:util'
 import { UserError } from '../../core/errors.ts'
@@ -19,10 +19,12 @@ import { algorithmError } from './tree.ts'
  * Replaces or adds the translation block of a file atomically. All other bytes, the encoding, the permissions and any symbolic link stay
  * as they are. New lines end like the one before them.
  *
- * @returns false if the block was already up to date
+ * A block may have been edited by hand, so the file is first copied to `NAME.old`, as `pcal.trans` does.
+ *
+ * @returns the path of that copy, if there was a block, and whether the file has changed
  * @throws UserError if the file has no valid algorithm, or cannot be written
  */
-export function writeTranslation(path: string): boolean {
+export function writeTranslation(path: string): { readonly hasChanged: boolean; readonly backup?: string } {
   if (!existsSync(path)) throw new UserError('bad-file', `${path}: file not found; pass the path of a .tla file`)
   const source = findAlgorithm(readText(path), basename(path))
   if (source === null)
@@ -35,15 +37,17 @@ export function writeTranslation(path: string): boolean {
   const text = oldLines.toSpliced(start, count, ...lines.map((line) => line + ending)).join('')
   const encoded = Buffer.from(text, encoding === 'utf-8' ? 'utf8' : 'utf16le')
   if (encoding === 'utf-16be') encoded.swap16()
-  if (encoded.equals(bytes)) return false
+  if (encoded.equals(bytes)) return { hasChanged: false }
+  const backup = count > 0 ? `${path.replace(/\.tla$/, '')}.old` : undefined
   try {
     // A rename would also replace a file that is read-only.
     accessSync(path, constants.W_OK)
+    if (backup !== undefined) copyFileSync(path, backup)
     writeFileAtomically(path, encoded, { flush: true })
   } catch (error) {
     throw new UserError('bad-file', `${path}: cannot be written (${(error as Error).message}); check it with --retranslate instead`)
   }
-  return true
+  return { hasChanged: true, ...(backup !== undefined && { backup }) }
 }
 
 /** An edit of a file: the `count` lines from the 0-based index `start` are replaced. */
