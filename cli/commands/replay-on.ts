@@ -146,7 +146,8 @@ export async function runOnTarget(
   const ready = new ReusableTarget(target, toTargetOptions(flags), driver === null ? `--on ${target.name}` : target.name)
   try {
     const scenario = scenarioOf(target, replayed)
-    const runs = await runReplays({ target, ready, scenario, replayed, count: flags.runs ?? 1, supervise, breakAt }, signal)
+    const { accept } = flags
+    const runs = await runReplays({ target, ready, scenario, replayed, count: flags.runs ?? 1, supervise, breakAt, accept }, signal)
     // Ctrl-C also reaches a server that is still starting, and stops it.
     if (runs.length === 0) return exitStatus.interrupted
     const { gaps, untested, warnings, ...details }: Caveats = driver?.conclude() ?? {}
@@ -243,16 +244,17 @@ interface ReplayPlan {
   readonly count: number
   readonly supervise: (adapter: Adapter) => Adapter
   readonly breakAt: number | undefined
+  readonly accept: readonly string[] | undefined
 }
 
 /** Replays the scenario up to `count` times. Returns no runs if Ctrl-C arrives before the target is ready. */
 async function runReplays(plan: ReplayPlan, signal: AbortSignal): Promise<readonly RealRun[]> {
-  const { target, ready, scenario, replayed, count, supervise, breakAt } = plan
+  const { target, ready, scenario, replayed, count, supervise, breakAt, accept } = plan
   const runs: RealRun[] = []
   while (runs.length < count && !(signal.aborted && runs.length > 0)) {
     try {
       const { adapter, begin } = await ready.ready(scenario, replayed)
-      const run = await runTrace(target, { adapter: supervise(adapter), begin }, scenario, replayed, { signal, breakAt })
+      const run = await runTrace(target, { adapter: supervise(adapter), begin }, scenario, replayed, { signal, breakAt, accept })
       runs.push(run)
       // The cause, such as a server that has died, would also affect the remaining runs.
       if (run.verdict === 'inconclusive') break

@@ -12,7 +12,8 @@ import { type Frame, framesOf } from '../../core/stack-frames.ts'
 import { joinWithAnd } from '../../core/text/quantities.ts'
 import { type Breakpoint, createPause, enterDirectly } from '../../runtime/breakpoint.ts'
 import type { OperationResult, StepResult } from '../../servers/operation-result.ts'
-import type { Adapter, Capability, RealStep } from '../replay/adapter.ts'
+import type { Capability, RealStep } from '../replay/adapter.ts'
+import type { ClockReview, InexactAdapter } from './call-step.ts'
 import { PendingRequests } from './pending-requests.ts'
 import { VirtualTime } from './virtual-time.ts'
 
@@ -29,13 +30,14 @@ export interface CalledSystem {
   readonly realTime?: boolean | undefined
 }
 
-export class CallAdapter implements Adapter {
+export class CallAdapter implements InexactAdapter {
   readonly name: string
   readonly capabilities: ReadonlySet<Capability> = new Set(['operation'] as const)
   readonly #called: CalledSystem
   readonly #time: VirtualTime
   readonly #requests: PendingRequests = new PendingRequests()
   readonly #gaps: Gap[] = []
+  readonly #warnings: string[] = []
   /** The operation of the latest step. */
   #operation = ''
   /** The running system, wrapped in an object because `start` may return any value, including null. */
@@ -72,8 +74,19 @@ export class CallAdapter implements Adapter {
     return { ...(value as Readonly<Record<string, Json>>), seen: await this.#see(see, this.#running.system) }
   }
 
+  reviewClock(hasFailed: boolean): ClockReview {
+    const review = this.#time.reviewClock(hasFailed)
+    if (review.gap !== undefined) this.#gaps.push(review.gap)
+    if (review.warning !== undefined) this.#warnings[0] ??= review.warning
+    return review
+  }
+
   listGaps(): readonly Gap[] {
-    return [...this.#gaps, ...this.#time.listGaps()]
+    return this.#gaps
+  }
+
+  listWarnings(): readonly string[] {
+    return this.#warnings
   }
 
   /** Stops the system and starts a new one. */

@@ -1,5 +1,6 @@
 /** The planned steps of a user's implementation, on which each model step is one call or none. */
 import type { Json } from '../../checker/index.ts'
+import type { Gap } from '../../core/gaps.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import type { AdaptedTransition } from '../document/adapt-trace.ts'
 import { stepText } from '../document/replay.ts'
@@ -31,6 +32,17 @@ export interface InexactAdapter extends Adapter {
    * them, and otherwise null. The adapter must be reset before its next step.
    */
   excuseDifference?(steps: readonly ReplayedStep[]): Promise<string | null>
+  /** Decides whether a clock that virtual time does not move may have misled the run that has just ended. */
+  reviewClock?(hasFailed: boolean): ClockReview
+}
+
+/** The consequence of a real clock for a run in virtual time. It is empty if there is none. */
+export interface ClockReview {
+  /** Whether the run must be repeated. It then has real time, after the adapter's next reset. */
+  readonly mustRepeat?: true
+  /** The reason why neither a pass nor a failure of the run can be trusted. */
+  readonly gap?: Gap
+  readonly warning?: string
 }
 
 export function isCallStep(planned: PlannedStep | undefined): planned is CallStep {

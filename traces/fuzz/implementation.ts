@@ -71,7 +71,7 @@ export interface ImplementationSpec<System, State> {
   readonly stop?: (system: System) => void | Promise<void>
   /**
    * Gives the system real timers and clocks from the start. By default, time is virtual until the system uses a socket, a file or another
-   * process. Set this if it reads a real clock in another way, as SQLite does, or waits in a synchronous loop.
+   * process. Set this if it reads a real clock in another way, or waits in a synchronous loop.
    */
   readonly realTime?: boolean
 }

@@ -2,29 +2,33 @@
  * Runs the calls of an in-process implementation in virtual time, which passes only while a call waits for a timer.
  *
  * Servers, files and other processes have real clocks, which virtual time must not outrun. The first sign of real I/O therefore ends
- * virtual time for good, and so does a call that no timer can finish.
+ * virtual time for good, and so does a call that no timer can finish. SQLite in memory has a real clock too, but little code depends on it,
+ * so only the runs that may have done so are repeated in real time.
  */
 import childProcess from 'node:child_process'
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { Server, Socket } from 'node:net'
-import { type Gap, getGapKind } from '../../core/gaps.ts'
+import { createGap } from '../../core/gaps.ts'
 import { type OpenScope, openScope } from '../../core/open-scope.ts'
+import { clip } from '../../core/text/text.ts'
 import { AdapterSet } from '../../races/adapters/adapter-set.ts'
-import { ChangedTables } from '../../races/adapters/sqlite/changed-tables.ts'
-import { SqliteClock } from '../../races/adapters/sqlite/sqlite-clock.ts'
-import { adaptSynchronousClients } from '../../races/adapters/sqlite/synchronous-clients.ts'
 import { currentContext } from '../../races/scheduler/context.ts'
 import { withSchedulerRuntime } from '../../races/scheduler/runtime.ts'
 import { SteppedRun } from '../../races/stepped-run.ts'
 import { type AnyFunction, Patches } from '../../runtime/patches.ts'
 import { nextTurn } from '../../runtime/real-time.ts'
+import type { ClockReview } from './call-step.ts'
+import { type ClockReading, watchSqliteClock } from './sqlite-readings.ts'
 
 /** The virtual time and the number of timers after which a call counts as waiting for something else. A heartbeat alone never ends. */
 const waitLimits = { ms: 2 ** 31, advances: 100_000 } as const
 
 /** The longest timer that counts as deferred work of a call, such as the flush of a batch. */
 const deferralMs = 100
+
+/** The longest wait of a call with which a run is still repeated in real time. */
+const maxRealWaitMs = 5000
 
 /** The functions that involve a real clock, but that the scheduler does not report, because it has no order to control for them. */
 const unreportedIo: readonly (readonly [owner: object, names: readonly string[]])[] = [
@@ -36,19 +40,30 @@ const unreportedIo: readonly (readonly [owner: object, names: readonly string[]]
 
 /** The time of successive instances of one implementation. */
 export class VirtualTime {
-  /** The gaps of each run, to which the current one still adds. */
-  readonly #gaps: (readonly Gap[])[] = []
-  /** The adapter that notices comparisons with SQLite's clock, while `#runtime` is open. */
+  /** The adapter that notices readings of SQLite's clock, while `#runtime` is open. */
   #sqlite: AdapterSet | undefined
   /** The patches of timers and clocks, from the first call until `close`. */
   #runtime: OpenScope<void> | undefined
   /** The run of the current instance. */
   #run: SteppedRun | undefined
   #isReal: boolean
+  /** The instance that repeats a run in real time, if any. */
+  #repetition: 'next' | 'current' | undefined
+  /** A reading of the current instance after virtual time has passed, preferably one that is compared. */
+  #reading: ClockReading | undefined
+  /** The longest virtual time for which a call of the current instance has waited. */
+  #longestWaitMs = 0
+  /** Whether a run has failed in real time too, so that readings without a comparison are no longer suspected. */
+  #hasRealFailure = false
 
   /** @param isReal whether time is real from the start */
   constructor(isReal: boolean) {
     this.#isReal = isReal
+  }
+
+  /** Whether the current instance has real timers. */
+  get isReal(): boolean {
+    return this.#isReal || this.#repetition === 'current'
   }
 
   /**
@@ -56,10 +71,11 @@ export class VirtualTime {
    * @throws whatever `task` or the callback of a timer throws
    */
   async call<T>(task: () => Promise<T>): Promise<T> {
-    if (this.#isReal) return task()
+    if (this.isReal) return task()
     const run = this.#run ?? (await this.#beginRun())
     // A client loads its native code only when the implementation opens a database.
     await this.#sqlite?.restore()
+    const startMs = run.nowMs
     let isDone = false
     const result = run.enter('implementation', task)
     const finish = (): void => {
@@ -68,6 +84,7 @@ export class VirtualTime {
     // A call that needs only microtasks gives the event loop no turn, so the work that it has deferred stays pending.
     await Promise.race([result.then(finish, finish), nextTurn()])
     if (!isDone && !run.hasRealIo) await run.runUntil(() => isDone || run.hasRealIo, waitLimits.ms, waitLimits.advances)
+    this.#longestWaitMs = Math.max(this.#longestWaitMs, run.nowMs - startMs)
     if (!isDone || run.hasRealIo) {
       this.#isReal = true
       run.release()
@@ -75,22 +92,37 @@ export class VirtualTime {
     return result
   }
 
-  /** Lists the statements that have compared with SQLite's real clock after virtual time had outrun it. */
-  listGaps(): Gap[] {
-    const remedy = 'Set realTime: true in the adapter.'
-    return this.#gaps.flat().flatMap((gap) => (getGapKind(gap) === 'real-clock' ? { ...gap, remedy } : []))
+  /**
+   * Decides whether SQLite's clock may have misled the run of the current instance. A reading that SQL does not compare, such as the default
+   * of a column, is usually harmless, and so matters only if the run has failed.
+   */
+  reviewClock(hasFailed: boolean): ClockReview {
+    this.#hasRealFailure ||= hasFailed && this.#repetition === 'current'
+    const { sql, compares } = this.#reading ?? {}
+    if (sql === undefined || !(compares || (hasFailed && !this.#hasRealFailure))) return {}
+    if (this.#longestWaitMs <= maxRealWaitMs) {
+      this.#repetition = 'next'
+      return { mustRepeat: true }
+    }
+    const cause = `A call has skipped more than ${maxRealWaitMs / 1000} s of virtual time, but this statement reads SQLite's real clock: ${clip(sql.replace(/\s+/g, ' ').trim(), 120)}.`
+    const remedy = "Shorten the waits in this test, pass the application's date to the statement, or set realTime: true in the adapter."
+    return compares
+      ? { gap: createGap('real-clock', { cause, remedy }) }
+      : { warning: `${cause} If the code compares that reading with Date.now(), set realTime: true in the adapter.` }
   }
 
   /** Runs the work that the calls have deferred briefly. Resolves with whether time is still virtual, so that no real I/O is in flight. */
   async runDeferred(): Promise<boolean> {
-    if (!this.#isReal) await this.call(() => new Promise((resolve) => setTimeout(resolve, deferralMs)))
-    return !this.#isReal
+    if (!this.isReal) await this.call(() => new Promise((resolve) => setTimeout(resolve, deferralMs)))
+    return !this.isReal
   }
 
   /** Discards the virtual timers of the current instance. The next call starts a new clock. */
   async endInstance(): Promise<void> {
     const run = this.#run
-    this.#run = undefined
+    this.#run = this.#reading = undefined
+    this.#longestWaitMs = 0
+    this.#repetition = this.#repetition === 'next' ? 'current' : undefined
     await run?.end(false)
     if (this.#isReal) await this.#removePatches()
   }
@@ -104,10 +136,12 @@ export class VirtualTime {
     this.#runtime ??= await openScope((body) => withSchedulerRuntime(() => withUnreportedIoWatched(body), true))
     if (this.#sqlite === undefined) {
       this.#sqlite = new AdapterSet([])
-      this.#sqlite.open([(environment) => adaptSynchronousClients(environment, new ChangedTables(), new SqliteClock())], 0)
+      const note = (reading: ClockReading): void => {
+        if (!this.#reading?.compares) this.#reading = reading
+      }
+      this.#sqlite.open([(environment) => watchSqliteClock(environment, note)], 0)
     }
     this.#run = new SteppedRun({ io: {} })
-    this.#gaps.push(this.#run.record.gaps)
     await this.#run.begin()
     return this.#run
   }

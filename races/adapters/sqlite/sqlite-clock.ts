@@ -3,7 +3,7 @@ import { memoize } from '../../../core/collections.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { noteRealComparison } from '../../scheduler/real-clock.ts'
 import type { Run } from '../../scheduler/run.ts'
-import { type ClockSchema, type ClockTable, findClockAnalysis } from '../sql/clock-uses.ts'
+import { type ClockSchema, type ClockTable, type ClockUses, findClockAnalysis } from '../sql/clock-uses.ts'
 import { type ClockShift, StatementClock } from '../sql/statement-clock.ts'
 import type { SqliteReader, SyncSqliteConnection } from './changed-tables.ts'
 
@@ -41,7 +41,12 @@ export class SqliteClock {
 
   /** Records the gap of a synchronous client's statement, which always reads the real clock. */
   checkSync(run: Run, connection: SyncSqliteConnection | undefined, sql: string): void {
-    if (run.callClock.isNearRealTime) return
+    if (!run.callClock.isNearRealTime && this.inspectSync(run, connection, sql).compares)
+      noteRealComparison(run, sql, 'its synchronous SQLite client')
+  }
+
+  /** Returns what a statement does with the clock. Without a connection, its views, triggers and defaults are unknown. */
+  inspectSync(run: Run, connection: SyncSqliteConnection | undefined, sql: string): ClockUses {
     const schemas = getOrMake(this.#schemas, run, () => new Map())
     const readSchema = (): ClockSchema | undefined => {
       try {
@@ -51,7 +56,6 @@ export class SqliteClock {
         return undefined
       }
     }
-    const { compares } = findClockAnalysis('sqlite', getOrMake(schemas, connection, readSchema)).inspect(sql)
-    if (compares) noteRealComparison(run, sql, 'its synchronous SQLite client')
+    return findClockAnalysis('sqlite', getOrMake(schemas, connection, readSchema)).inspect(sql)
   }
 }

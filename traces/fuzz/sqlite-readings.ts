@@ -1,0 +1,38 @@
+/** Notices the statements that read SQLite's clock, which virtual time does not move. PGlite reads `Date.now()`, and needs no such care. */
+import type { AdapterEnvironment, AdapterSession } from '../../races/adapters/adapter.ts'
+import { ChangedTables, type SyncSqliteConnection } from '../../races/adapters/sqlite/changed-tables.ts'
+import { SqliteClock } from '../../races/adapters/sqlite/sqlite-clock.ts'
+import { adaptSynchronousClients } from '../../races/adapters/sqlite/synchronous-clients.ts'
+import { currentCall } from '../../races/scheduler/context.ts'
+import type { Run } from '../../races/scheduler/run.ts'
+import type { AnyFunction } from '../../runtime/patches.ts'
+
+/** A statement that reads the clock, and whether it compares with the reading. */
+export interface ClockReading {
+  readonly sql: string
+  readonly compares: boolean
+}
+
+type Sqlite3Module = Record<'Database' | 'Statement', { readonly prototype: Record<string, AnyFunction> }>
+
+/** Calls `onReading` for each such statement that a run executes after virtual time has passed. */
+export function watchSqliteClock(environment: AdapterEnvironment, onReading: (reading: ClockReading) => void): AdapterSession {
+  const clock = new (class extends SqliteClock {
+    override checkSync(run: Run, connection: SyncSqliteConnection | undefined, sql: string): void {
+      const uses = run.nowMs > 0 ? this.inspectSync(run, connection, sql) : undefined
+      if (uses?.reads) onReading({ sql, compares: uses.compares })
+    }
+  })()
+  const watch = (original: AnyFunction): AnyFunction =>
+    function execute(this: { readonly sql?: string }, ...args: never[]): unknown {
+      const run = currentCall()?.run
+      if (run !== undefined) clock.checkSync(run, undefined, this.sql ?? String(args[0]))
+      return original.apply(this, args)
+    }
+  environment.onModule<Sqlite3Module>('sqlite3', ({ Database, Statement }) => {
+    // The other methods of a database create a statement.
+    environment.patches.replace(Database.prototype, 'exec', watch)
+    for (const name of ['run', 'get', 'all', 'each']) environment.patches.replace(Statement.prototype, name, watch)
+  })
+  return adaptSynchronousClients(environment, new ChangedTables(), clock)
+}
