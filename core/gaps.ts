@@ -170,6 +170,19 @@ const kinds = {
     when: 'requests of a step are still in flight when its result is compared',
     remedy: 'Await them in the action.',
   },
+  'late-effect': {
+    of: 'Implementations',
+    subject: 'ACTION',
+    when: 'a step of a replay avoids the effect of the counterexample at first, but causes it within a few seconds',
+    remedy: 'Let the action wait until its deferred work is done.',
+  },
+  'ambiguous-call': {
+    of: 'Implementations',
+    subject: 'ACTION',
+    when: 'the code behaves like the step of another process, which the adapter maps to the same call with the same arguments',
+    remedy:
+      'If the code chooses among these steps, list them with `over` instead of `each`. If the caller matters, pass the process to the call.',
+  },
   'steps-not-compared': {
     of: 'Implementations',
     when: 'timers that the model lacks have changed the nodes, so some steps could not be compared',

@@ -30,6 +30,9 @@ export interface CalledSystem {
   readonly realTime?: boolean | undefined
 }
 
+/** The longest timer whose work counts as part of the step that precedes it, such as the flush of a batch. */
+export const deferralMs = 100
+
 export class CallAdapter implements InexactAdapter {
   readonly name: string
   readonly capabilities: ReadonlySet<Capability> = new Set(['operation'] as const)
@@ -62,15 +65,28 @@ export class CallAdapter implements InexactAdapter {
     return { outcome: await this.#call(this.#running.system, step.operation, step.argument as readonly never[], breakpoint), completed: [] }
   }
 
+  get hasVirtualTime(): boolean {
+    return !this.#time.isReal
+  }
+
+  wait(ms: number): Promise<void> {
+    return this.#time.wait(ms)
+  }
+
   async observeAgain(value: Json): Promise<Json> {
-    const { see } = this.#called
-    if (see === undefined || this.#running === null) return value
-    const isVirtual = await this.#time.runDeferred()
-    const unanswered = isVirtual ? [] : await this.#requests.awaitReplies()
+    if (this.#called.see === undefined) return value
+    if (this.hasVirtualTime) await this.wait(deferralMs)
+    const unanswered = this.hasVirtualTime ? [] : await this.#requests.awaitReplies()
     if (unanswered.length > 0) {
       const cause = `${this.#operation} seems to have had no effect, but its request to ${joinWithAnd(unanswered)} got no reply.`
       this.#gaps.push(createGap('pending-requests', { cause, remedy: 'Await it in the action, unless it only waits for work.' }))
     }
+    return this.peek(value)
+  }
+
+  async peek(value: Json): Promise<Json> {
+    const { see } = this.#called
+    if (see === undefined || this.#running === null) return value
     return { ...(value as Readonly<Record<string, Json>>), seen: await this.#see(see, this.#running.system) }
   }
 

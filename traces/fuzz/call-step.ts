@@ -19,6 +19,8 @@ export interface CallStep extends PlannedStep {
   readonly hasCall: boolean
   /** Returns false if another step of the model cannot make the same call. It saves planning a whole path to find that out. */
   readonly mayShareCall?: (other: Pick<AdaptedTransition, 'action' | 'process'>) => boolean
+  /** Like `mayShareCall`, for the steps of all processes. It is present only if the call may not tell the processes apart. */
+  readonly mayShareAnonymousCall?: CallStep['mayShareCall']
   /** Compares an observed value with the model, if the two can match without being equal. It replaces `allowed` and `refusals`. */
   readonly compare?: (observed: Json) => StepMismatch | null
   /** Returns the system's own property that an observed value violates, if the system has such properties. */
@@ -34,6 +36,12 @@ export interface InexactAdapter extends Adapter {
   excuseDifference?(steps: readonly ReplayedStep[]): Promise<string | null>
   /** Decides whether a clock that virtual time does not move may have misled the run that has just ended. */
   reviewClock?(hasFailed: boolean): ClockReview
+  /** Lets time pass between steps. It is absent if the system's timers fire only in steps. */
+  wait?(ms: number): Promise<void>
+  /** Whether `wait` takes no real time. */
+  readonly hasVirtualTime?: boolean
+  /** Returns the value of the last step with the state as it is now. */
+  peek?(value: Json): Promise<Json>
 }
 
 /** The consequence of a real clock for a run in virtual time. It is empty if there is none. */

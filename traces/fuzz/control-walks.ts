@@ -55,6 +55,13 @@ export async function findRefusalGaps(
   return [createGap('always-refused', { subject: action, cause })]
 }
 
+/** Lists the paths of the correct design that take the first `count` steps of a trace, as far as they can, and then one more. */
+export function listSequels(replayed: Replay, count: number): { readonly sim: Simulation; readonly paths: readonly StatePath[] } {
+  const sim = createCorrectSimulation(replayed)
+  const start: StatePath = { states: replayed.states.slice(0, 1), transitions: [] }
+  return { sim, paths: continuations(sim, applySimilarSteps(sim, start, replayed.transitions.slice(0, count))) }
+}
+
 /** Returns the simulation of a trace's model without its bugs, which accepts the trace's states. */
 function createCorrectSimulation({ trace, program: { model, registry }, simulation: own }: Replay): Simulation {
   if (trace.bugs.length === 0) return own

@@ -146,6 +146,60 @@ describe('a nondeterministic model', () => {
   })
 })
 
+describe('steps of several processes that make the same call', () => {
+  const model = defineModel({
+    name: 'lockers',
+    about: 'Any free locker is taken, and only its owner opens the office',
+    state: () => ({ taken: [false, false], isOpen: false }),
+    actions: (on) => ({
+      take: on.action({ each: [0, 1], when: (s, i) => !s.taken[i], then: (s, i) => void s.taken.splice(i, 1, true) }),
+      open: on.action({ each: [0, 1], then: (s, i) => void Object.assign(s, { isOpen: s.isOpen || i === 0 }) }),
+    }),
+    properties: () => ({}),
+  })
+  type Lockers = { next: number; isOpen: boolean }
+  const createLockers = (take: (one: Lockers) => number): Target =>
+    implementation<Lockers, { isOpen: boolean }>({
+      name: 'lockers',
+      model,
+      start: () => ({ next: 0, isOpen: false }),
+      actions: {
+        take: { do: take, with: () => [], returns: ({ args: [i] }) => i },
+        open: { do: (one) => Object.assign(one, { isOpen: true }), with: () => [] },
+      },
+      see: { real: (one) => one.isOpen, model: (s) => s.isOpen },
+    })
+  const options = { runs: 10, skipActions: ['open'] }
+
+  it('are a gap if the code behaves like another of them, and alternatives if that is accepted', async () => {
+    const target = createLockers((one) => one.next++)
+    const gaps = [{ name: 'ambiguous-call:take', remedy: expect.stringContaining('`over`') }]
+    expect(await fuzz(model, target, options)).toMatchObject({ verdict: 'inconclusive', gaps })
+    expect(await fuzz(model, target, { ...options, accept: ['ambiguous-call:take'] })).toMatchObject({
+      verdict: 'conforms',
+      runs: { conforming: 10 },
+    })
+  })
+
+  it('diverge if the code behaves like none of them', async () => {
+    const { divergence } = await fuzz(
+      model,
+      createLockers(() => 0),
+      options,
+    )
+    expect(divergence?.trace.steps.map(({ action }) => action)).toEqual(['take', 'take'])
+  })
+
+  it('diverge if the code lets a process make a change that the model allows only to another', async () => {
+    const { divergence } = await fuzz(
+      model,
+      createLockers((one) => one.next++),
+      { runs: 10 },
+    )
+    expect(divergence?.trace.steps).toMatchObject([{ action: 'open', args: [1] }])
+  })
+})
+
 /** A token ring in which only the holder may enter. With the bug, the holder passes the token on while inside. */
 const ring: Model = defineModel({
   name: 'ring',

@@ -34,8 +34,8 @@ export interface CallSpec<System, State> {
   /** Computes the expected (awaited) return value of `do`. If omitted, the return value is not compared. */
   readonly returns?: (step: ImplementationStep<State>) => unknown
   /**
-   * Maps the action's arguments to those of `do`. Defaults to the identity. Steps that call the same function with the same arguments are
-   * alternatives, and the implementation may behave like any of them.
+   * Maps the action's arguments to those of `do`. Defaults to the identity. Steps of one process that call the same function with the same
+   * arguments are alternatives, and the implementation may behave like any of them.
    */
   readonly with?: (...args: readonly never[]) => readonly Json[]
 }
@@ -205,6 +205,8 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
   const values = listModelSteps(replayed).map((step, i) => predict(step, i, (transitions[i] as AdaptedTransition).disabled !== undefined))
   const matchesTrace = (value: Json, i: number): boolean => sameJson(value, values[i])
   const { refusals, judge } = predictCorrectValues(spec.model, replayed, { predict, matchesTrace, see: spec.see?.model })
+  // Without `with`, the process is an argument of the call.
+  const anonymousCalls = new Set([...actions.values()].flatMap((one) => (one.with === null ? [] : one.call)))
   const required = findRequiredSteps(spec.model, replayed)
   return {
     name: `${trace.property} of ${trace.model}`,
@@ -216,6 +218,7 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
         () => resolvedAction.with?.(...(args as readonly never[])) ?? args,
       )
       const text = describeStep({ action, args: labels, ...(disabled && { disabled }) })
+      const hasSameCall = (other: Pick<AdaptedTransition, 'action'>): boolean => actions.get(other.action)?.call === resolvedAction.call
       const hasCall = spec.actions[action] !== null
       const states = disabled?.former ?? unfixed
       const [former] = states
@@ -235,7 +238,8 @@ function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>,
         refusals: (refusals[i] ?? []).map((other) => ({ kind: 'ok', value: other })),
         show: formatObservation,
         hasCall,
-        mayShareCall: (other) => other.process === process && actions.get(other.action)?.call === resolvedAction.call,
+        mayShareCall: (other) => other.process === process && hasSameCall(other),
+        ...(anonymousCalls.has(resolvedAction.call) && { mayShareAnonymousCall: hasSameCall }),
         ...required[i],
         ...(disabled && hasCall && expectNoEffect(text, value, former)),
         ...(!disabled && former !== undefined && !showsBug(value) && { showsBug }),

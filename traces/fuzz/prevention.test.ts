@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { check, defineModel } from '../../checker/index.ts'
 import { withWaitLimit } from '../../servers/wait-limit.ts'
 import type { TraceDocument } from '../document/format.ts'
@@ -81,7 +81,74 @@ describe('a step that leaves the state unchanged', () => {
 
   it('is a gap after a fix of the model if its action never has an effect in time', async () => {
     const run = await replayWith({ finish: (job) => void setTimeout(overwrite, 500, job) }, [], unfixed)
-    expect(run).toMatchObject({ verdict: 'inconclusive', gaps: [{ name: 'always-refused:finish' }] })
+    expect(run).toMatchObject({ verdict: 'inconclusive', gaps: [{ name: 'late-effect:finish' }, { name: 'always-refused:finish' }] })
+  })
+
+  it.each([250, 1000, 4000])('is a gap if only its wrong write is deferred, by %d ms', async (delayMs) => {
+    const finish = (job: Job): unknown => finishIfRunning(job) || setTimeout(overwrite, delayMs, job)
+    for (const replayed of [trace, unfixed])
+      expect(await replayWith({ finish }, [], replayed)).toMatchObject({ verdict: 'inconclusive', gaps: [{ name: 'late-effect:finish' }] })
+  })
+
+  it('is a gap if an earlier interval flushes its write', async () => {
+    let isDirty = false
+    const cancel = (job: Job): void => {
+      isDirty = false
+      job.state = 'cancelled'
+      setInterval(() => isDirty && overwrite(job), 1000)
+    }
+    const finish = (job: Job): void => {
+      isDirty = !finishIfRunning(job)
+    }
+    expect((await replayWith({ cancel, finish })).gaps).toMatchObject([{ name: 'late-effect:finish' }])
+  })
+
+  const cancelAnd = (start: (job: Job) => unknown) => (job: Job) => start(Object.assign(job, { state: 'cancelled' }))
+  const finishOr = (start: (job: Job) => unknown) => (job: Job) => void (finishIfRunning(job) || start(job))
+  let deadlineMs = 0
+  const finishIfOverdue = (job: Job): unknown => Date.now() >= deadlineMs && overwrite(job)
+  const timeOut = (): never => {
+    throw new Error('timeout')
+  }
+  it.each<[string, JobSpec['actions']]>([
+    ['a heartbeat', { cancel: cancelAnd(() => setInterval(() => {}, 50)) }],
+    ['a lease whose expiry has the same effect', { cancel: cancelAnd((job) => setTimeout(overwrite, 1000, job)) }],
+    [
+      'retries until a lease has expired',
+      {
+        cancel: cancelAnd(() => (deadlineMs = Date.now() + 1000)),
+        finish: finishOr((job) => finishIfOverdue(job) || setInterval(finishIfOverdue, 300, job)),
+      },
+    ],
+    ['a long timeout that has the same effect', { finish: finishOr((job) => setTimeout(overwrite, 5000, job)) }],
+    ['a timeout that throws', { finish: finishOr(() => setTimeout(timeOut, 1000)) }],
+    ['a timeout that rejects', { finish: finishOr(() => void new Promise((resolve) => setTimeout(resolve, 1000)).then(timeOut)) }],
+  ])('is prevention in code with %s', async (_, actions) => {
+    const [before, after] = [
+      await replayWith({ finish: finishIfRunning, ...actions }),
+      await replayWith({ finish: finishIfRunning, ...actions }, [], unfixed),
+    ]
+    expect([before.verdict, after.verdict]).toEqual(['prevented', 'conforms'])
+  })
+
+  it("is prevention under a test's fake timers", async () => {
+    vi.useFakeTimers()
+    onTestFinished(() => void vi.useRealTimers())
+    expect((await replayWith({ finish: finishIfRunning })).verdict).toBe('prevented')
+  }, 10_000)
+
+  it.each([
+    ['before', trace],
+    ['after', unfixed],
+  ])('is a gap %s a fix of the model if a driver writes after its reply', { tags: 'slow' }, async (_, replayed) => {
+    const driver = scriptDriver(`({ action }) => {
+      const own = s
+      if (action === 'cancel') s.job = 'cancelled'
+      if (action === 'finish' && s.job === 'running') s.job = 'done'
+      else if (action === 'finish') setTimeout(() => own.job = 'done', 250)
+      return { state: { job: s.job } }
+    }`)
+    expect((await replayOnImplementation(model, replayed, { driver })).gaps).toMatchObject([{ name: 'late-effect:finish' }])
   })
 
   it.each([
@@ -112,6 +179,14 @@ describe('a step that leaves the state unchanged', () => {
 
   it('is observed again once its request has been answered', { tags: 'slow' }, async () => {
     expect((await replayWith({ finish: await serve(300, overwrite) })).verdict).toBe('reproduced')
+  })
+
+  it('is a gap if it defers its request', { tags: 'slow' }, async () => {
+    const [ping, send] = [await serve(0, () => {}), await serve(0, overwrite)]
+    const timers: NodeJS.Timeout[] = []
+    const run = await replayWith({ cancel: cancelAnd(ping), finish: finishOr((job) => timers.push(setTimeout(send, 400, job))) })
+    timers.forEach(clearTimeout)
+    expect(run.gaps).toMatchObject([{ name: 'late-effect:finish' }])
   })
 
   it('is a gap if its request is never answered', { tags: 'slow' }, async () => {

@@ -34,7 +34,10 @@ describe.skipIf(sqlite3 === undefined)(`a lease that expires by SQLite's clock${
     },
     sqlite3: () => {
       const database = new sqlite3.Database(':memory:')
-      return (sql) => new Promise((resolve, reject) => database.all(sql, (error: unknown, rows: unknown) => (error ? reject(error) : resolve(rows as never))))
+      return (sql) =>
+        new Promise((resolve, reject) =>
+          database.all(sql, (error: unknown, rows: unknown) => (error ? reject(error) : resolve(rows as never))),
+        )
     },
   }
   const now = "(julianday('now') * 86400000)"

@@ -1,6 +1,7 @@
 /** Aggregates statistics over fuzzing walks. */
 import type { Program } from '../../checker/index.ts'
-import { sortBy } from '../../core/collections.ts'
+import { sortBy, uniqBy } from '../../core/collections.ts'
+import type { Gap } from '../../core/gaps.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { formatCount, plural } from '../../core/text/quantities.ts'
 import { isEffective } from './call-step.ts'
@@ -38,6 +39,8 @@ interface Obstacle {
 }
 
 export class Tally {
+  /** The first gap with each name. */
+  gaps: readonly Gap[] = []
   readonly #walks: Record<WalkResult['verdict'], number> = {
     conforms: 0,
     declined: 0,
@@ -66,6 +69,7 @@ export class Tally {
     this.#walks[verdict] += 1
     this.#steps += path.transitions.length
     this.#branches += branches
+    this.gaps = uniqBy([...this.gaps, ...walk.gaps], ({ name }) => name)
     this.#hasEffectiveStep ||= steps.some(isEffective)
     for (const { action } of path.transitions) increment(this.#actions, action)
     if (verdict === 'prevented') increment(this.#prevented, refusalOf(walk))

@@ -12,6 +12,7 @@ import { Server, Socket } from 'node:net'
 import { createGap } from '../../core/gaps.ts'
 import { type OpenScope, openScope } from '../../core/open-scope.ts'
 import { clip } from '../../core/text/text.ts'
+import { startRealTimer } from '../../core/timers.ts'
 import { AdapterSet } from '../../races/adapters/adapter-set.ts'
 import { currentContext } from '../../races/scheduler/context.ts'
 import { withSchedulerRuntime } from '../../races/scheduler/runtime.ts'
@@ -23,9 +24,6 @@ import { type ClockReading, watchSqliteClock } from './sqlite-readings.ts'
 
 /** The virtual time and the number of timers after which a call counts as waiting for something else. A heartbeat alone never ends. */
 const waitLimits = { ms: 2 ** 31, advances: 100_000 } as const
-
-/** The longest timer that counts as deferred work of a call, such as the flush of a batch. */
-const deferralMs = 100
 
 /** The longest wait of a call with which a run is still repeated in real time. */
 const maxRealWaitMs = 5000
@@ -111,10 +109,23 @@ export class VirtualTime {
       : { warning: `${cause} If the code compares that reading with Date.now(), set realTime: true in the adapter.` }
   }
 
-  /** Runs the work that the calls have deferred briefly. Resolves with whether time is still virtual, so that no real I/O is in flight. */
-  async runDeferred(): Promise<boolean> {
-    if (!this.isReal) await this.call(() => new Promise((resolve) => setTimeout(resolve, deferralMs)))
-    return !this.isReal
+  /**
+   * Lets time pass between calls. It needs no global timer function, which the test may have faked.
+   * @throws whatever the callback of a timer throws
+   */
+  async wait(ms: number): Promise<void> {
+    const run = this.isReal ? undefined : this.#run
+    let remainingMs = ms
+    if (run !== undefined) {
+      const endMs = run.nowMs + ms
+      run.setAlarm(ms)
+      await run.runUntil(() => run.hasRealIo, ms)
+      if (!run.hasRealIo) return
+      remainingMs = Math.max(0, endMs - run.nowMs)
+      this.#isReal = true
+      run.release()
+    }
+    await new Promise<void>((resolve) => startRealTimer(remainingMs, resolve))
   }
 
   /** Discards the virtual timers of the current instance. The next call starts a new clock. */

@@ -1,8 +1,10 @@
 /** Executes planned steps on an implementation driver, and validates its replies. */
 import type { Json } from '../../../core/json.ts'
 import { suggest } from '../../../core/names.ts'
+import { startRealTimer } from '../../../core/timers.ts'
 import type { OperationResult, StepResult } from '../../../servers/operation-result.ts'
-import type { Adapter, Capability, RealStep } from '../../replay/adapter.ts'
+import type { InexactAdapter } from '../../fuzz/call-step.ts'
+import type { Capability, RealStep } from '../../replay/adapter.ts'
 import { requireDriverKind } from '../driver-kind.ts'
 import type { DriverProcess } from '../driver-process.ts'
 import type { JsonObject } from '../protocol.ts'
@@ -31,7 +33,7 @@ export function createDriverStep(operation: string, input: ImplementationInput |
  * Executes the steps of a scenario on an implementation driver. Every scenario begins with a `start` step, so the adapter needs no setup or
  * reset. The process remains the caller's to close.
  */
-export class DriverAdapter implements Adapter {
+export class DriverAdapter implements InexactAdapter {
   readonly name: string
   readonly capabilities: ReadonlySet<Capability> = new Set(['operation'] as const)
   readonly process: DriverProcess
@@ -58,6 +60,10 @@ export class DriverAdapter implements Adapter {
   }
 
   async teardown(): Promise<void> {}
+
+  wait(ms: number): Promise<void> {
+    return new Promise((resolve) => startRealTimer(ms, resolve))
+  }
 
   /**
    * Sends a step's input to the driver, if it has one, and returns the outcome.

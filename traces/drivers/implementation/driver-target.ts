@@ -119,15 +119,16 @@ export class DriverTarget implements Target {
     const { action, after, disabled } = transition
     const args = encodeArguments(sim, before, transition)
     const input = this.#mapStep(action, args)
-    const former = disabled?.former?.[1]
-    const isDeclined = (observed: Json): boolean =>
-      former !== undefined && this.#describeDifference(this.#variablesOf(sim, former), observed as JsonObject) !== null
+    const former = (disabled?.former ?? transition.former)?.[1]
+    const isAsBefore = (observed: Json): boolean =>
+      former === undefined || this.#describeDifference(this.#variablesOf(sim, former), observed as JsonObject) === null
     return {
       step: createDriverStep(input?.action ?? action, input),
       of,
       hasCall: input !== null,
       mayShareCall: (other) => this.#callOf(other.action) === this.#callOf(action),
-      ...(disabled && input !== null && { isDeclined }),
+      ...(disabled && input !== null && { isDeclined: (observed: Json) => !isAsBefore(observed) }),
+      ...(!disabled && former !== undefined && { showsBug: isAsBefore }),
       ...this.#expect(describeStep({ ...transition, args }), this.#variablesOf(sim, before), this.#variablesOf(sim, after), withoutBugs),
     }
   }
