@@ -183,16 +183,17 @@ export class SampleReview {
 
   /**
    * Returns the result of a whole sample.
+   * @param gaps those that the search has found itself
    * @param remarks further sentences for the summary
    * @throws UserError `bad-option` if nothing was tested
    */
-  conclude(probe: PropertyProbe, remarks: readonly string[]): ClusterResult {
+  conclude(probe: PropertyProbe, gaps: readonly Gap[], remarks: readonly string[]): ClusterResult {
     if (this.#coverage.sample.messages === 0 && this.#nodes > 1)
       this.#coverage.notes.push('The nodes exchanged no message, so no protocol was tested.')
     const untested = this.#explainUntested(probe.listUntested())
     const misspellings = probe.listGaps()
     if (misspellings.length === 0) this.#requireActivity(untested)
-    this.#gaps.push(...misspellings, ...this.#listRefusalGaps(), ...this.#listPropertyGaps(untested))
+    this.#gaps.push(...gaps, ...misspellings, ...this.#listRefusalGaps(), ...this.#listPropertyGaps(untested))
     return this.summarize(remarks, untested)
   }
 

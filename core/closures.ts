@@ -4,7 +4,12 @@ import type { Runtime, Session } from 'node:inspector'
 import { getOrMake } from './get-or-make.ts'
 
 export type Closure = (...given: never[]) => unknown
-export type Setter = (value: unknown) => void
+
+/** Reads and assigns one variable. */
+export interface Accessor {
+  get(): unknown
+  set(value: unknown): void
+}
 
 /** The URL of each script, by its ID. Listing them takes tens of milliseconds at first, so the list serves all checks. */
 const scriptUrls = new Map<string, string>()
@@ -71,7 +76,8 @@ export class ClosureInspector {
   findScriptUrl(f: Closure): string {
     const script = this.#findScript(f)
     if (script === undefined || script === this.#findScript(ClosureInspector.open)) return ''
-    if (!scriptUrls.has(script)) this.#withDebugger(() => {})
+    // The debugger lists the scripts as it starts. Stopping it would remove the breakpoints of `collectAccessors`.
+    if (!scriptUrls.has(script) && !(handOver in globalThis)) for (const step of ['enable', 'disable']) this.#post(`Debugger.${step}`)
     return scriptUrls.get(script) ?? ''
   }
 
@@ -104,38 +110,35 @@ export class ClosureInspector {
   }
 
   /**
-   * Runs some code, and returns setters for variables. Only code inside a scope can assign its variables, so each setter is created by the
-   * condition of a breakpoint, which never pauses. A variable gets none if the code does not call its function.
+   * Collects accessors for variables until `stop` is called. Only code inside a scope can assign its variables, so each accessor is created by
+   * the condition of a breakpoint, which never pauses. A variable gets one when its function is first called.
    */
-  collectSetters<V extends { readonly holder: Closure; readonly name: string }>(variables: readonly V[], run: () => void): Map<V, Setter> {
-    const setters = new Map<V, Setter>()
-    if (variables.length === 0) {
-      run()
-      return setters
-    }
-    this.#withDebugger(() => {
-      const breakpoints = new Map<Closure, object>()
-      Reflect.set(globalThis, handOver, (index: number, setter: Setter): void => {
-        const variable = variables[index] as V
-        setters.set(variable, setter)
-        // A function with a breakpoint is slow.
-        const breakpoint = breakpoints.get(variable.holder)
-        if (breakpoints.delete(variable.holder)) this.#post('Debugger.removeBreakpoint', breakpoint)
-      })
-      try {
-        for (const holder of new Set(variables.map((variable) => variable.holder))) {
-          const handOvers = variables.flatMap(({ name, holder: own }, index) =>
-            own === holder ? `globalThis['${handOver}'](${index}, (${name}_) => { ${name} = ${name}_ })` : [],
-          )
-          const parameters = { objectId: this.#identify(holder), condition: `void (${handOvers.join()})` }
-          breakpoints.set(holder, this.#post('Debugger.setBreakpointOnFunctionCall', parameters))
-        }
-        run()
-      } finally {
-        Reflect.deleteProperty(globalThis, handOver)
-      }
+  collectAccessors<V extends { readonly holder: Closure; readonly name: string }>(
+    variables: readonly V[],
+  ): readonly [accessors: ReadonlyMap<V, Accessor>, stop: () => void] {
+    const accessors = new Map<V, Accessor>()
+    if (variables.length === 0) return [accessors, () => {}]
+    const breakpoints = new Map<Closure, object>()
+    this.#post('Debugger.enable')
+    Reflect.set(globalThis, handOver, (index: number, get: Accessor['get'], set: Accessor['set']): void => {
+      const variable = variables[index] as V
+      accessors.set(variable, { get, set })
+      // A function with a breakpoint is slow.
+      const breakpoint = breakpoints.get(variable.holder)
+      if (breakpoints.delete(variable.holder)) this.#post('Debugger.removeBreakpoint', breakpoint)
     })
-    return setters
+    for (const holder of new Set(variables.map((variable) => variable.holder))) {
+      const handOvers = variables.flatMap(({ name, holder: own }, index) =>
+        own === holder ? `globalThis['${handOver}'](${index}, () => ${name}, (${name}_) => { ${name} = ${name}_ })` : [],
+      )
+      const parameters = { objectId: this.#identify(holder), condition: `void (${handOvers.join()})` }
+      breakpoints.set(holder, this.#post('Debugger.setBreakpointOnFunctionCall', parameters))
+    }
+    const stop = (): void => {
+      Reflect.deleteProperty(globalThis, handOver)
+      this.#post('Debugger.disable')
+    }
+    return [accessors, stop]
   }
 
   #withBox<T>(run: () => T): T {
@@ -153,15 +156,6 @@ export class ClosureInspector {
     this.#box.value = given
     const parameters = { expression: `void (${writeExpression(`${boxExpression}.value`)})`, replMode: true }
     this.#withBox(() => this.#session.post('Runtime.evaluate', parameters))
-  }
-
-  #withDebugger(run: () => void): void {
-    this.#post('Debugger.enable')
-    try {
-      run()
-    } finally {
-      this.#post('Debugger.disable')
-    }
   }
 
   #findScript(f: Closure): string | undefined {

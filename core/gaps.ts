@@ -283,6 +283,12 @@ const kinds = {
     when: 'a node tries to reach an address that leads to no node in any run, such as that of a database',
     remedy: "Add a program with server: 'postgres' or 'redis' for such a database, or else a node that stands in for it.",
   },
+  'shared-variable': {
+    of: 'Clusters',
+    subject: 'NAME',
+    when: 'the nodes of `start` share a variable of their modules, and a property is violated if each node has its own',
+    remedy: 'Create that state in start, or run the nodes as programs. Accept this gap if the variable stands in for a server.',
+  },
   'unsynced-commits': {
     of: 'Clusters',
     when: '`loseUnsyncedWrites` is set, and a program commits to SQLite without a sync, which the simulation never undoes',

@@ -1,5 +1,6 @@
 /** The folders of this package that its code refers to by name. */
-import { pathToFileURL } from 'node:url'
+import { isAbsolute } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 
 /** The top-level folders of the package's source, which `dist/` mirrors. */
 export const sourceFolders: readonly string[] = [
@@ -26,6 +27,12 @@ export const sourceFolders: readonly string[] = [
 export function isPackageCode(path: string): boolean {
   const { href } = pathToFileURL(path)
   return sourceFolders.some((folder) => href.startsWith(new URL(`../${folder}/`, import.meta.url).href))
+}
+
+/** Returns whether a path or URL is that of a user's file, and not of a library, of Node or of this package. */
+export function isUserFile(file: string): boolean {
+  const path = file.startsWith('file:') ? fileURLToPath(file) : file
+  return isAbsolute(path) && !/[\\/]node_modules[\\/]/.test(path) && !isPackageCode(path)
 }
 
 /** A part of this package that must be told from the user's code in a stack trace. */

@@ -8,6 +8,7 @@
 
 import { ClosureInspector } from '../../core/closures.ts'
 import { isUserError, UserError } from '../../core/errors.ts'
+import { type OuterVariable, OuterVariables, type Values } from '../../core/outer-variables.ts'
 import { joinWithAnd } from '../../core/text/quantities.ts'
 import { runWithBlame } from '../language/calls/blame.ts'
 import { calls } from '../language/calls/call.ts'
@@ -15,10 +16,6 @@ import { rejectMisspeltLabels } from '../language/processes.ts'
 import type { Program } from '../language/program.ts'
 import { listParts, type ModelPart, type SampledStep, sampleSteps } from './dependence.ts'
 import { rejectHiddenMessages } from './hidden-messages.ts'
-import { type OuterVariable, OuterVariables, type SavedValue } from './variables.ts'
-
-/** The values of the variables at one time, without those that were too large. */
-type Values = ReadonlyMap<OuterVariable, SavedValue>
 
 /** The most times during a search at which the values are saved. Each follows the first change of a variable. */
 const savesMax = 3
@@ -79,10 +76,11 @@ class Watch {
     this.#inspector = inspector
     const roots = [...instance.userFunctions, ...Object.values(instance.model.spec)]
     const sources: string[] = []
-    this.#variables = new OuterVariables(inspector, roots, (source, named) => {
+    const readFunction = (source: string, named: ReadonlyMap<string, unknown>): void => {
       sources.push(source)
       rejectHiddenMessages(instance.model.name, source, named)
-    })
+    }
+    this.#variables = new OuterVariables(inspector, roots, readFunction, calls)
     // The compiler has seen only the functions inside the model.
     runWithBlame(`model ${instance.model.name}`, () => rejectMisspeltLabels(instance.labels, sources.join()))
     this.#interval = this.#variables.all.reduce((sum, { initial }) => sum + initial.size, 0) / 50
@@ -108,13 +106,15 @@ class Watch {
     if (this.#changed.size === 0) return
     const { all } = this.#variables
     const parts = listParts(this.#instance)
-    let sample: readonly SampledStep[] = []
-    const assigned = all.filter(({ isAssigned }) => isAssigned)
-    const setters = this.#inspector.collectSetters(assigned, () => {
+    let sample: readonly SampledStep[]
+    const [accessors, stop] = this.#inspector.collectAccessors(all.filter(({ isAssigned }) => isAssigned))
+    try {
       sample = sampleSteps(this.#instance)
       for (const part of parts) part.run(sample)
-    })
-    const last = this.#save()
+    } finally {
+      stop()
+    }
+    const last = this.#variables.save()
     // A constant that was created on demand and stored in a state would lose its identity, which alone changes the results.
     const { constants } = this.#instance.registry
     const isNewConstant = (object: object): boolean => constants.has(object) && !all.some(({ initial }) => initial.contents.has(object))
@@ -123,7 +123,7 @@ class Watch {
       for (const variable of variables) {
         // A variable without a last value could not get it back.
         const saved = last.has(variable) ? values.get(variable) : undefined
-        if (saved !== undefined) this.#variables.restore(saved, setters.get(variable))
+        if (saved !== undefined) this.#variables.restore(saved, accessors.get(variable))
       }
     }
     const runWith = (part: ModelPart, values: Values, variables: readonly OuterVariable[]): string => {
@@ -156,7 +156,7 @@ class Watch {
   readonly #countCall = (): void => {
     if (++this.#calls < this.#dueAt) return
     this.#dueAt = this.#calls + Math.max(this.#interval, this.#calls / 8)
-    if (this.#compare() && this.#saved.length < savesMax) this.#saved.push(this.#save())
+    if (this.#compare() && this.#saved.length < savesMax) this.#saved.push(this.#variables.save())
   }
 
   /** Records the variables that have changed, and returns whether any of them is new. */
@@ -165,15 +165,6 @@ class Watch {
     for (const variable of this.#variables.all)
       if (!this.#changed.has(variable.name) && this.#variables.hasChanged(variable)) this.#changed.add(variable.name)
     return this.#changed.size > size
-  }
-
-  #save(): Values {
-    const values = new Map<OuterVariable, SavedValue>()
-    for (const variable of this.#variables.all) {
-      const saved = this.#variables.save(variable)
-      if (saved !== null) values.set(variable, saved)
-    }
-    return values
   }
 
   #createError({ label }: ModelPart, names: readonly string[]): UserError {

@@ -1,8 +1,8 @@
 /** Finds the source location of an error in a user's file from its stack trace. */
 
-import { isAbsolute, relative } from 'node:path'
+import { relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { isPackageCode, locateFrameFolders } from '../../../core/package-folders.ts'
+import { locateFrameFolders } from '../../../core/package-folders.ts'
 import { type Frame, framesOf } from '../../../core/stack-frames.ts'
 
 /** The folders whose frames are not model code. */
@@ -10,12 +10,6 @@ const internalFolders = locateFrameFolders('checker').map((url) => fileURLToPath
 
 const isOwn = ({ file }: Frame): boolean => internalFolders.some((folder) => file.startsWith(folder))
 const isModelCode = (frame: Frame): boolean => !isOwn(frame) && !/[\\/]node_modules[\\/]/.test(frame.file)
-
-/** Returns whether a path or URL is that of a user's file, and not of a library, of Node or of this package. */
-export function isUserFile(file: string): boolean {
-  const path = file.startsWith('file:') ? fileURLToPath(file) : file
-  return isAbsolute(path) && !/[\\/]node_modules[\\/]/.test(path) && !isPackageCode(path)
-}
 
 /** Returns the location of the innermost frame of an error if that is model code, and otherwise ''. */
 export function directModelLocation(error: Error): string {

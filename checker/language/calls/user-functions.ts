@@ -1,5 +1,5 @@
 /** Collects the functions from which a user's file defines its actions and properties. */
-import { isUserFile } from './source-location.ts'
+import { isUserFile } from '../../../core/package-folders.ts'
 import { callerFile } from './strict-members.ts'
 
 /** Returns a builder that adds the functions among its arguments to a set, if a user's file calls it. */

@@ -1,13 +1,11 @@
 /**
- * Finds the **outer variables** of a model: those that its functions, and the user's functions that they reach, name outside themselves.
+ * Finds the **outer variables** of some functions: those that they, and the user's functions that they reach, name outside themselves.
  * Their values can be saved, compared and restored. The insides of libraries are left alone.
  */
 
 import { types } from 'node:util'
-import type { Closure, ClosureInspector, Setter } from '../../core/closures.ts'
-import { calls } from '../language/calls/call.ts'
-import { isUserFile } from '../language/calls/source-location.ts'
-import { isReference } from '../values/classes.ts'
+import type { Accessor, Closure, ClosureInspector } from './closures.ts'
+import { isUserFile } from './package-folders.ts'
 
 export interface OuterVariable {
   readonly name: string
@@ -24,6 +22,9 @@ export interface SavedValue {
   /** The number of members in `contents`. */
   readonly size: number
 }
+
+/** The values of some variables at one time, without those that were too large. */
+export type Values = ReadonlyMap<OuterVariable, SavedValue>
 
 interface Contents {
   readonly properties: readonly (readonly [key: PropertyKey, value: unknown])[]
@@ -49,13 +50,19 @@ const assignments =
 export class OuterVariables {
   readonly all: readonly OuterVariable[]
   readonly #inspector: ClosureInspector
+  readonly #ignored: object | undefined
 
-  /** @param onFunction receives the source of each of the user's functions, and the values of the outer variables that it names */
+  /**
+   * @param onFunction receives the source of each of the user's functions, and the values of the outer variables that it names
+   * @param ignored an object that is never saved
+   */
   constructor(
     inspector: ClosureInspector,
     roots: Iterable<unknown>,
-    onFunction: (source: string, named: ReadonlyMap<string, unknown>) => void,
+    onFunction?: (source: string, named: ReadonlyMap<string, unknown>) => void,
+    ignored?: object,
   ) {
+    this.#ignored = ignored
     this.#inspector = inspector
     const functions = new Set([...roots].filter(isClosure))
     const found: Omit<OuterVariable, 'isAssigned'>[] = []
@@ -66,7 +73,7 @@ export class OuterVariables {
       const source = Function.prototype.toString.call(holder)
       for (const [, ...groups] of source.matchAll(assignments)) for (const name of groups.join().match(/[\w$]+/g) ?? []) assigned.add(name)
       const named = this.#listNamed(holder, source)
-      onFunction(source, new Map(named))
+      onFunction?.(source, new Map(named))
       for (const [name, value] of named) {
         if (!saved.has(value)) saved.set(value, this.#save(value, sizeMax, functions))
         const initial = saved.get(value)
@@ -82,9 +89,20 @@ export class OuterVariables {
     })
   }
 
-  /** Returns `null` if the variable has grown too large. */
-  save(variable: OuterVariable): SavedValue | null {
-    return this.#save(this.#read(variable), grownSizeMax, new Set())
+  /** @param isExcluded whether to omit an object, with those that only it reaches */
+  save(variables: readonly OuterVariable[] = this.all, isExcluded?: (object: object) => boolean): Values {
+    const values = new Map<OuterVariable, SavedValue>()
+    for (const variable of variables) {
+      const saved = this.#save(this.#read(variable), grownSizeMax, new Set(), isExcluded)
+      if (saved !== null) values.set(variable, saved)
+    }
+    return values
+  }
+
+  /** Saves the same objects again, without any that they have come to reach. */
+  update({ value, contents, size }: SavedValue, accessor: Accessor | undefined): SavedValue {
+    const current = new Map([...contents].map(([object, saved]) => [object, this.#readAgain(object, saved)]))
+    return { value: accessor === undefined ? value : accessor.get(), contents: current, size }
   }
 
   hasChanged(variable: OuterVariable): boolean {
@@ -94,9 +112,9 @@ export class OuterVariables {
     return false
   }
 
-  /** Gives a variable a saved value again. Without a setter, it restores only the contents of the objects. */
-  restore({ value, contents }: SavedValue, setter: Setter | undefined): void {
-    setter?.(value)
+  /** Gives a variable a saved value again. Without an accessor, it restores only the contents of the objects. */
+  restore({ value, contents }: SavedValue, accessor: Accessor | undefined): void {
+    if (accessor !== undefined && !Object.is(accessor.get(), value)) accessor.set(value)
     for (const [object, saved] of contents) {
       const current = this.#readAgain(object, saved)
       if (isSame(saved, current)) continue
@@ -143,13 +161,13 @@ export class OuterVariables {
    * Returns `null` if the value reaches more than `limit` members.
    * @param functions receives the functions that it reaches, including methods
    */
-  #save(value: unknown, limit: number, functions: Set<Closure>): SavedValue | null {
+  #save(value: unknown, limit: number, functions: Set<Closure>, isExcluded?: (object: object) => boolean): SavedValue | null {
     const contents = new Map<object, Contents>()
     let size = 0
     const pending = new Set([value])
-    for (const object of pending) {
+    for (const object of pending as Set<object>) {
       if (isClosure(object)) functions.add(object)
-      if (!isReference(object) || types.isProxy(object) || object === calls) continue
+      if (Object(object) !== object || types.isProxy(object) || object === this.#ignored || isExcluded?.(object)) continue
       const owner: unknown = isClosure(object) ? object : Object.getPrototypeOf(object)?.constructor
       const isOwn = isClosure(owner) && this.#isUserCode(owner)
       if (isOwn) for (const method of listMethods(owner)) functions.add(method)

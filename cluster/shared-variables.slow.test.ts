@@ -1,0 +1,95 @@
+import { expect, it } from 'vitest'
+import { keyValue } from '../properties/index.ts'
+import { checkBriefly } from './testing/check.ts'
+import { createProject } from './testing/project.ts'
+
+const consistency = { spec: keyValue, levels: ['eventual', 'read-your-writes'] }
+const mapCalls = `const key = (unique) => 'k' + (unique % 2)
+  export const calls = { put: { key, run: (node, value, name) => node.put(name, value) }, get: { key, run: (node, _, name) => node.get(name) } }`
+const ofMap = `${mapCalls}; export const start = (context) => service.start(context), beforeRun = () => service.reset?.()`
+
+/** Returns the options that a test exports. It lies outside this package, whose own functions are never examined. */
+async function load(service, test = ofMap, name = 'service.mjs') {
+  return {
+    ...(await import(createProject({ [name]: service, 'check.mjs': `import * as service from './${name}'; ${test}` })('check.mjs'))),
+  }
+}
+
+const withMap = `const store = new Map()
+  export const reset = () => store.clear()
+  export const start = () => ({ put: (key, value) => void store.set(key, value), get: (key) => store.get(key) })`
+
+it.each([
+  ['a Map', 'store', withMap],
+  [
+    'an assigned variable',
+    'store',
+    `let store = {}, requests = 0
+    export function reset() { store = {} }
+    export const start = () => ({ put(key, value) { requests++; debugger; store = { ...store, [key]: value } }, get: (key) => store[key] })`,
+  ],
+  [
+    'a private static field',
+    'Service',
+    `class Service {
+      static #rows = new Map()
+      static reset() { Service.#rows.clear() }
+      put(key, value) { Service.#rows.set(key, value) }
+      get(key) { return Service.#rows.get(key) }
+    }
+    export const reset = Service.reset, start = () => new Service()`,
+  ],
+])('has a gap if nodes replicate or survive a crash only through %s', async (_, name, source) => {
+  const options = { ...(await load(source)), consistency }
+  await expect(checkBriefly({ ...options, faults: [] })).rejects.toThrow(`All nodes share the variable ${name}`)
+  const { gaps } = await checkBriefly({ ...options, nodes: 1, accept: [`shared-variable:${name}`] })
+  expect(gaps.map((gap) => gap.name)).toEqual([`shared-variable:${name}`])
+  expect((await checkBriefly({ ...options, nodes: 1, faults: [] })).gaps).toEqual([])
+})
+
+it('has a gap if a property reads, through the nodes, a variable that is never reset', async () => {
+  const options = await load(
+    `const items = new Set()
+    export const start = () => ({ add: (item) => void items.add(item), items: () => [...items] })`,
+    `export const { start } = service, calls = { add: (node, item) => node.add(item) }
+    export const eventually = {
+      complete: (nodes, history) => history.every(({ type, process }) => type !== 'ok' || nodes.every((node) => node.items().includes(process))),
+    }`,
+  )
+  await expect(checkBriefly(options)).rejects.toThrow('If each has its own, complete is violated')
+})
+
+it('passes with a cache and a counter', async () => {
+  const options = await load(`const paths = new Map()
+    let requests = 0
+    const locate = (key) => { requests++; if (!paths.has(key)) paths.set(key, '/' + key); return paths.get(key) }
+    export const start = ({ disk }) => ({ put: (key, value) => void disk.set(locate(key), value), get: (key) => disk.get(locate(key)) })`)
+  await checkBriefly({ ...options, consistency, nodes: 1 })
+})
+
+it.each([
+  'const db = new Map(); export const start = () => (service.configure(db), service.start()), beforeRun = () => db.clear()',
+  'let db; export const start = () => service.start(db), beforeRun = () => service.configure((db = new Map()))',
+  `class Db { rows = new Map(); get(key) { return this.rows.get(key) } set(key, value) { this.rows.set(key, value) } }
+  export const start = () => service.start(), beforeRun = () => service.configure(new Db())`,
+])('passes if the nodes share a database of the test: %s', async (test) => {
+  const service = `const settings = {}
+    export const configure = (db) => { settings.db = db }
+    export const start = (db = settings.db) => ({ put: (key, value) => void db.set(key, value), get: (key) => db.get(key) })`
+  await checkBriefly({ ...(await load(service, `${mapCalls}; ${test}`)), consistency })
+})
+
+it('passes if the nodes share the variable of a fake', async () => {
+  await checkBriefly({ ...(await load(withMap, ofMap, 'fake-db.mjs')), consistency })
+})
+
+it('passes if the nodes record into a variable that a property reaches', async () => {
+  const options = await load(
+    `const seen = []
+    export const reset = () => { seen.length = 0 }, list = () => seen
+    export const start = ({ disk }) => ({ add(item) { disk.set(item, true); seen.push(item) } })`,
+    `export const { start, reset: beforeRun } = service, calls = { add: (node, item) => node.add(item) }
+    export const always = { recorded: (_, history) => history.every(({ type, process }) => type !== 'ok' || service.list().includes(process)) }`,
+  )
+  await checkBriefly(options)
+})

@@ -1,0 +1,144 @@
+/**
+ * Finds the variables through which the nodes of `start` share state that real processes would not, such as a `Map` at module level.
+ *
+ * A variable that changes is harmless by itself, as a cache or a counter is. After a pass, some runs are therefore repeated in **isolation**,
+ * where each life of a node has its own values of such variables. A variable matters if a property is violated only then.
+ *
+ * The variables of the test, and those that its properties reach, are shared on purpose: they hold records, or stand in for a server.
+ */
+
+import { type Accessor, type Closure, ClosureInspector } from '../core/closures.ts'
+import { createGap, type Gap } from '../core/gaps.ts'
+import { type OuterVariable, OuterVariables, type SavedValue, type Values } from '../core/outer-variables.ts'
+import type { Patches } from '../runtime/patches.ts'
+import type { Incarnation } from './engine/simulator.ts'
+import type { AnyClusterOptions } from './options.ts'
+
+/** Gives the variables the values of a node. It is called before any code of that node runs. */
+export type Isolation = (node: Incarnation) => void
+
+/** Makes the run with an index, and returns the property that it violates, if any, with the number of its events. */
+type IsolatedRun = (index: number, isolation: Isolation) => Promise<readonly [violated: string | undefined, events: number]>
+
+/** Matches the URL of a file that is named like test code, or whose folder is. */
+const testFile = /(mock|fake|stub|fixture|helper|\btest|\bspec\b)[^/]*$|\/_*(mock|fake|stub|fixture|test|testing)s?_*\/[^/]*$/i
+/** The number of members whose exchange takes as long as an event. */
+const membersPerEvent = 10
+
+export class SharedVariables {
+  readonly #inspector: ClosureInspector
+  readonly #variables: OuterVariables
+  /** The files that define the calls and the properties. */
+  readonly #testUrls: ReadonlySet<string>
+  readonly #intended: readonly OuterVariable[]
+  /** The other variables, as long as they have not been seen to change. */
+  readonly #unchanged: Set<OuterVariable>
+  readonly #changed: OuterVariable[] = []
+
+  /** Saves the variables that the nodes reach. Returns `undefined` for other nodes than objects, and on a runtime without an inspector. */
+  static watch(options: AnyClusterOptions, patches: Patches): SharedVariables | undefined {
+    const inspector = options.start && ClosureInspector.open()
+    if (!inspector) return undefined
+    patches.onRestore(() => inspector.close())
+    return new SharedVariables(options, inspector)
+  }
+
+  private constructor({ start, calls = {}, always, eventually }: AnyClusterOptions, inspector: ClosureInspector) {
+    const callers = Object.values(calls).map((call) => (typeof call === 'function' ? call : call.run))
+    const properties = Object.values({ ...always, ...eventually })
+    this.#inspector = inspector
+    this.#testUrls = new Set([...callers, ...properties].map((f) => inspector.findScriptUrl(f)).filter(Boolean))
+    this.#variables = new OuterVariables(inspector, [...callers, start])
+    const observed = new OuterVariables(inspector, properties).all
+    const isIntended = ({ name, holder, initial: { value } }: OuterVariable): boolean =>
+      /mock|fake|stub/i.test(name) ||
+      observed.some((other) => other.name === name && other.initial.value === value) ||
+      this.#isTestCode(typeof value === 'function' ? (value as Closure) : holder)
+    this.#intended = [...observed, ...this.#variables.all.filter(isIntended)]
+    this.#unchanged = new Set(this.#variables.all.filter((variable) => !this.#intended.includes(variable)))
+  }
+
+  /** Records the variables that have changed. Call it after some of the runs, since another may end with the initial values. */
+  compare(): void {
+    for (const variable of this.#unchanged)
+      if (this.#variables.hasChanged(variable) && this.#unchanged.delete(variable)) this.#changed.push(variable)
+  }
+
+  /** Repeats up to `runs` runs or about `maxEvents` events in isolation, and leaves the variables with their last values. */
+  async findGaps(runs: number, maxEvents: number, run: IsolatedRun): Promise<Gap[]> {
+    this.compare()
+    const gaps: Gap[] = []
+    let suspects = this.#changed
+    const last = this.#variables.save(suspects)
+    const [accessors, stop] = this.#inspector.collectAccessors(suspects.filter(({ isAssigned }) => isAssigned))
+    const restore = (values: Iterable<readonly [OuterVariable, SavedValue]>): void => {
+      for (const [variable, saved] of values) this.#variables.restore(saved, accessors.get(variable))
+    }
+    const eventCost = 1 + suspects.reduce((sum, { initial }) => sum + initial.size, 0) / membersPerEvent
+    let eventsLeft = maxEvents
+    const findViolation = async (index: number, isolated: readonly OuterVariable[]): Promise<string | undefined> => {
+      restore([...last.keys()].map((variable) => [variable, variable.initial]))
+      const [violated, events] = await run(index, this.#createIsolation(isolated, accessors, restore))
+      eventsLeft -= events * eventCost
+      return violated
+    }
+    try {
+      for (let index = 0; index < runs && eventsLeft > 0 && suspects.length > 0; index++) {
+        if ((await findViolation(index, suspects)) === undefined) continue
+        // The first attempt may have lacked an accessor, and the initial values alone may break a run.
+        const violated = await findViolation(index, suspects)
+        if (violated === undefined || (await findViolation(index, [])) !== undefined) continue
+        // Each variable without whose isolation the run passes has a share in the violation.
+        let decisive = suspects
+        for (const name of new Set(suspects.map((variable) => variable.name))) {
+          const others = decisive.filter((variable) => variable.name !== name)
+          if (others.length > 0 && (await findViolation(index, others)) === violated) decisive = others
+        }
+        for (const subject of new Set(decisive.map(({ name }) => name))) {
+          const cause = `All nodes share the variable ${subject}, and it survives their crashes. If each has its own, ${violated} is violated.`
+          gaps.push(createGap('shared-variable', { subject, cause }))
+        }
+        suspects = suspects.filter((variable) => !decisive.includes(variable))
+      }
+    } finally {
+      restore(last)
+      stop()
+    }
+    return gaps
+  }
+
+  /** Exchanges only the objects that exist when a run begins. A later one is reachable only from the node that has created it. */
+  #createIsolation(
+    isolated: readonly OuterVariable[],
+    accessors: ReadonlyMap<OuterVariable, Accessor>,
+    restore: (values: Values) => void,
+  ): Isolation {
+    const valuesByNode = new Map<Incarnation, Values>()
+    let first: Values | undefined
+    let current: Incarnation | undefined
+    return (node) => {
+      if (node === current || node === node.simulator.observer) return
+      first ??= this.#saveUnintended(isolated)
+      if (current !== undefined) {
+        const values = [...first].map(([variable, saved]) => [variable, this.#variables.update(saved, accessors.get(variable))] as const)
+        valuesByNode.set(current, new Map(values))
+        restore(valuesByNode.get(node) ?? first)
+      }
+      current = node
+    }
+  }
+
+  /** Saves variables without the objects that they have got from the test. */
+  #saveUnintended(variables: readonly OuterVariable[]): Values {
+    const intended = [...this.#variables.save(this.#intended).values()]
+    return this.#variables.save(variables, (object) => {
+      const owner: unknown = Object.getPrototypeOf(object)?.constructor
+      return intended.some(({ contents }) => contents.has(object)) || (typeof owner === 'function' && this.#isTestCode(owner as Closure))
+    })
+  }
+
+  #isTestCode(f: Closure): boolean {
+    const url = this.#inspector.findScriptUrl(f)
+    return this.#testUrls.has(url) || testFile.test(url)
+  }
+}
