@@ -18,7 +18,7 @@ type ExchangeFactory = () => HttpExchange | undefined
 type DirectRequestWatcher = () => ((socket: Socket) => void) | undefined
 
 interface UndiciMessage {
-  readonly request: { body: unknown }
+  readonly request: { readonly method: string; body: unknown }
   readonly socket: Socket
 }
 
@@ -96,7 +96,8 @@ function watchUndici(patches: Patches, begin: ExchangeFactory, watchDirect: Dire
   const socketListeners = new WeakMap<object, ReturnType<DirectRequestWatcher>>()
   const listen = (name: string, listener: (message: UndiciMessage) => void): void => listenToUndici(patches, name, listener)
   listen('request:create', ({ request }) => {
-    const exchange = begin()
+    // A tunnel through a proxy is part of the connection for which another exchange waits.
+    const exchange = request.method === 'CONNECT' ? undefined : begin()
     socketListeners.set(request, exchange === undefined ? watchDirect() : (socket) => exchange.attach(socket))
     if (exchange === undefined) return
     exchanges.set(request, exchange)

@@ -13,6 +13,11 @@ export function isPublicAddress(address: string): boolean {
   return !localAddresses.check(address.replace(/%.*/, ''), familyOf(address))
 }
 
+/** Returns whether a host name may be public. Names without a dot are not, nor are those under a reserved or customary local domain. */
+export function isPublicName(name: string): boolean {
+  return !/(^[^.]*|\.(localhost|local|internal|test|example|invalid|lan|corp|svc|home\.arpa))\.?$/.test(name)
+}
+
 function familyOf(address: string): 'ipv4' | 'ipv6' {
   return isIPv6(address) ? 'ipv6' : 'ipv4'
 }

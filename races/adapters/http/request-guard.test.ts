@@ -3,9 +3,12 @@ import { once } from 'node:events'
 import http from 'node:http'
 import http2 from 'node:http2'
 import https from 'node:https'
-import { type AddressInfo, BlockList, type LookupFunction, type Server, type Socket } from 'node:net'
+import { type AddressInfo, BlockList, connect, type LookupFunction, type Server, type Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
+import tls from 'node:tls'
+import { Worker } from 'node:worker_threads'
 import fc from 'fast-check'
+import { ProxyAgent, request as sendWithUndici } from 'undici'
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { defineSystem } from '../../../api/drivers.ts'
 import { linearizable } from '../../../api/fast-check.ts'
@@ -120,6 +123,75 @@ it.each([true, false])('refuses a request of HTTP/2 if its session is new (%s) o
   await expect(search(async () => text((open ?? connect()).request({ ':method': 'POST' }).end()))).rejects.toThrow(refusal)
   await text(connect().request().end())
   expect(seen).toMatchObject({ methods: isNew ? ['GET'] : ['GET', 'GET'], sockets: { length: isNew ? 1 : 2 } })
+})
+
+describe('a request through a proxy at a private address', () => {
+  beforeEach(() => void vi.mocked(BlockList.prototype.check).mockRestore())
+
+  /** A cipher with a shared key, which needs no certificate. */
+  const cipher = { ciphers: 'PSK', maxVersion: 'TLSv1.2' } as const
+
+  /** Starts a proxy that forwards nothing, but answers every request itself. A worker stands for another process. */
+  async function startProxy() {
+    const posts = new Int32Array(new SharedArrayBuffer(4))
+    const program = `const { parentPort, workerData: { posts, cipher } } = require('node:worker_threads')
+      const answer = ({ method }, response) => { if (method === 'POST') Atomics.add(posts, 0, 1); response.end() }
+      const secure = require('node:https').createServer({ ...cipher, pskCallback: () => Buffer.alloc(16) }, answer)
+      const proxy = require('node:http').createServer(answer).on('connect', ({ url }, socket) => {
+        socket.write('HTTP/1.1 200 OK\\r\\n\\r\\n')
+        ;(url.endsWith(':443') ? secure : proxy).emit('connection', socket)
+      })
+      proxy.listen(0, '127.0.0.1', () => parentPort.postMessage(proxy.address().port))`
+    const worker = new Worker(program, { eval: true, workerData: { posts, cipher } })
+    onTestFinished(async () => void (await worker.terminate()))
+    const [port] = await once(worker, 'message')
+    return { port, countPosts: () => Atomics.load(posts, 0) }
+  }
+
+  const requestTls = { ...cipher, pskCallback: () => ({ psk: Buffer.alloc(16), identity: 'test' }), checkServerIdentity: () => undefined }
+  const sendAbsolute = (port: number, host: string, method: string) =>
+    request(`http://127.0.0.1:${port}`, { method, path: `http://${host}/` })
+  const tunnel = (protocol: string) => async (port: number, host: string, method: string) => {
+    const dispatcher = new ProxyAgent({ uri: `http://127.0.0.1:${port}`, requestTls })
+    const response = sendWithUndici(`${protocol}://${host}/`, { method: method as 'GET', dispatcher })
+    return response.then(({ body }) => body.text()).finally(() => dispatcher.destroy())
+  }
+
+  it.each([
+    ['an absolute target', sendAbsolute],
+    ['a tunnel', tunnel('http')],
+    ['TLS in a tunnel', tunnel('https')],
+  ])('is judged by the host that %s names', { tags: 'slow' }, async (_, send) => {
+    const { port, countPosts } = await startProxy()
+    const gaps = send === sendAbsolute ? [] : ['not-reordered']
+    for (const host of ['pay.example.com', '203.0.113.1'])
+      await expect(search(() => send(port, host, 'POST'))).rejects.toThrow(`a POST request to ${host} through a proxy`)
+    await search(() => send(port, 'pay.example.com', 'GET'), gaps)
+    expect(countPosts()).toBe(0)
+    for (const [host, ...accept] of [['pay.test'], ['localhost'], ['pay.example.com', 'pay.example.com']]) {
+      const before = countPosts()
+      await search(() => send(port, host as string, 'POST'), [...gaps, ...accept])
+      expect(countPosts()).toBeGreaterThan(before)
+    }
+  })
+
+  it('is refused in a tunnel that was opened before the search', { tags: 'slow' }, async () => {
+    const { port, countPosts } = await startProxy()
+    const socket = connect(port, '127.0.0.1')
+    socket.write('CONNECT pay.example.com:443 HTTP/1.1\r\n\r\n')
+    await once(socket, 'data')
+    const secure = tls.connect({ ...requestTls, socket, servername: 'pay.example.com' })
+    await once(secure, 'secureConnect')
+    const send = () => request(`http://127.0.0.1:${port}`, { method: 'POST', createConnection: () => secure })
+    await expect(search(send)).rejects.toThrow('through a proxy')
+    expect(countPosts()).toBe(0)
+  })
+
+  it('is sent to a mock in this process', async () => {
+    const { port, seen } = await serve()
+    await search(() => sendAbsolute(port, 'pay.example.com', 'POST'))
+    expect(seen.methods).toContain('POST')
+  })
 })
 
 it.each(['setup', 'check', 'teardown'])('refuses a request of %s', async (name) => {

@@ -5,10 +5,12 @@
  * its addresses in either order, and destroys the socket as soon as it knows both. A new socket is then still unconnected, because Node
  * connects only in the tick after `connect`, or after the event `lookup`. The guard covers the whole process, since pools and queues send
  * requests outside the context of their callers.
+ *
+ * A proxy resolves names itself, so the host of a request through one is judged by its name, just before the request is written.
  */
 import type { ClientRequest } from 'node:http'
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2'
-import { isIP, Socket } from 'node:net'
+import { isIP, Server, Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { badOption, type UserError } from '../../../core/errors.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
@@ -17,7 +19,7 @@ import type { Patches } from '../../../runtime/patches.ts'
 import { parseTarget } from '../wire/socket-layer.ts'
 import { findRequestPrototype, listenToUndici } from './clients.ts'
 import { connectsLazily, isMockSocket } from './mock-socket.ts'
-import { isPublicAddress } from './public-address.ts'
+import { isPublicAddress, isPublicName } from './public-address.ts'
 import { isSafeMethod } from './request-effect.ts'
 
 /** The remote addresses of a client's socket, and the unsafe method that it will carry. */
@@ -26,6 +28,9 @@ interface Destination {
   method?: string
   /** The addresses to which the socket may connect. */
   readonly addresses: string[]
+  port?: number
+  /** The target of a `CONNECT` that the socket has carried, as a URL. */
+  tunnel?: string
 }
 
 interface UndiciRequest {
@@ -33,8 +38,8 @@ interface UndiciRequest {
   readonly origin: string | URL
 }
 
-/** Captures the method at the start of an HTTP/1 request. */
-const requestLine = /^([A-Z-]+) \S+ HTTP\/1\.[01]\r\n/
+/** Captures the method and the target at the start of an HTTP/1 request. */
+const requestLine = /^([A-Z-]+) (\S+) HTTP\/1\.[01]\r\n/
 /** The number of bytes of a write in which its request line must end. */
 const maxRequestLineLength = 65_536
 
@@ -84,8 +89,9 @@ export class RequestGuard {
     // This shows the requests on open connections, and those that a mock relays.
     patches.replace(Socket.prototype, 'write', (original) => {
       return function write(this: Socket, ...args: unknown[]): boolean {
-        const method = findMethod(args[0])
-        if (method !== undefined) guard.#noteMethod(this, method)
+        const [, method, target = ''] = findRequestLine(args[0]) ?? []
+        if (method === 'CONNECT') guard.#findDestination(this).tunnel = `http://${target}`
+        else if (method !== undefined) guard.#noteRequest(this, method, target)
         return Reflect.apply(original, this, args)
       }
     })
@@ -117,7 +123,7 @@ export class RequestGuard {
         // A session exposes its socket through a proxy that forbids `destroy`, but binds other methods to the socket itself.
         const socket = this.socket?.valueOf()
         const isOpen = socket instanceof Socket && !socket.destroyed
-        if (isOpen && /^[a-z-]+$/i.test(String(method ?? ''))) guard.#noteMethod(socket, String(method))
+        if (isOpen && /^[a-z-]+$/i.test(String(method ?? ''))) guard.#noteRequest(socket, String(method), '')
         if (isOpen && socket.destroyed) guard.throwIfRefused()
         return original.apply(this, args)
       }
@@ -129,10 +135,25 @@ export class RequestGuard {
     if (target === undefined || !('host' in target)) return
     const destination = this.#findDestination(socket)
     destination.addresses.splice(0, Number.POSITIVE_INFINITY, ...(isIP(target.host) ? [target.host] : []))
+    destination.port = Number(target.port)
     if (this.#undiciMethod !== undefined) destination.method = this.#undiciMethod
     this.#undiciMethod = undefined
     // The caller of `connect` goes on to use the socket's handle, so the socket must outlast this call.
     process.nextTick(() => this.#inspect(socket))
+  }
+
+  /** Inspects a request that is about to be written, and the host to which a proxy would forward it. */
+  #noteRequest(socket: Socket, method: string, target: string): void {
+    this.#noteMethod(socket, method)
+    if (isSafeMethod(method) || socket.destroyed || isMockSocket(socket) || connectsLazily(socket)) return
+    // TLS in a tunnel wraps the socket to the proxy, and also names the host if the tunnel is older than the search.
+    const { _parent: carrier, servername } = socket as { _parent?: Socket | null; servername?: unknown }
+    const { tunnel = carrier && servername ? `http://${servername}` : '', port } = this.#findDestination(carrier ?? socket)
+    const url = [tunnel, target].find((one) => /^https?:/i.test(one) && URL.canParse(one))
+    if (url === undefined || isOwnPort((carrier ?? socket).remotePort ?? port)) return
+    const host = new URL(url).hostname.replace(/^\[(.*)\]$/, '$1')
+    if (this.#isAccepted(host) || !(isIP(host) ? isPublicAddress(host) : isPublicName(host))) return
+    this.#refuse(socket, method, host, ' through a proxy, because that may be a public host')
   }
 
   #noteMethod(socket: Socket, method: string): void {
@@ -162,22 +183,36 @@ export class RequestGuard {
     const known = socket.remoteAddress === undefined ? addresses : [socket.remoteAddress]
     const address = known.find(isPublicAddress)
     const host: string = (Reflect.get(socket, '_host') || address || known[0] || '').toLowerCase()
+    if (this.#isAccepted(host) || address === undefined) return
+    this.#refuse(socket, method, host, `${host === address ? '' : ` (${address})`}, because that is a public address`)
+  }
+
+  #isAccepted(host: string): boolean {
     const entry = this.#accept.find((one) => one.toLowerCase().replace(/^\[(.*)\]$/, '$1') === host)
     if (entry !== undefined) this.usedEntries.add(entry)
-    if (entry !== undefined || address === undefined) return
+    return entry !== undefined
+  }
+
+  #refuse(socket: Socket, method: string, host: string, reason: string): void {
     const error = badOption(
-      `the search refused to send a ${method} request to ${host}${host === address ? '' : ` (${address})`}, because that is a public address and every request is repeated hundreds of times; mock the service, or allow it with accept: ['${host}']`,
+      `the search refused to send a ${method} request to ${host}${reason} and every request is repeated hundreds of times; mock the service, or allow it with accept: ['${host}']`,
     )
     this.#refusal ??= error
     socket.on('error', () => {}).destroy(error)
   }
 }
 
-/** Returns the method of the HTTP/1 request with which the chunk of a write begins, if any. */
-function findMethod(chunk: unknown): string | undefined {
-  if (typeof chunk === 'string') return requestLine.exec(chunk)?.[1]
-  if (!Buffer.isBuffer(chunk) || !/^[A-Z]{2}/.test(chunk.toString('latin1', 0, 2))) return undefined
-  return requestLine.exec(chunk.toString('latin1', 0, maxRequestLineLength))?.[1]
+/** Returns whether a server of this process listens on a port. Such a proxy is a mock, and the guard sees any request that it makes. */
+function isOwnPort(port: number | undefined): boolean {
+  const handles: unknown[] = Reflect.get(process, '_getActiveHandles')?.() ?? []
+  return port !== undefined && handles.some((handle) => handle instanceof Server && Object(handle.address()).port === port)
+}
+
+/** Matches the line of the HTTP/1 request with which the chunk of a write begins, if any. */
+function findRequestLine(chunk: unknown): RegExpExecArray | null {
+  if (typeof chunk === 'string') return requestLine.exec(chunk)
+  if (!Buffer.isBuffer(chunk) || !/^[A-Z]{2}/.test(chunk.toString('latin1', 0, 2))) return null
+  return requestLine.exec(chunk.toString('latin1', 0, maxRequestLineLength))
 }
 
 let sessionPrototype: ClientHttp2Session | undefined
