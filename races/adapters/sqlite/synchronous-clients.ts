@@ -29,6 +29,8 @@ interface Statement {
   readonly sourceSQL?: string
   readonly database?: Database
   readonly db?: Database
+  readonly native?: Statement
+  readonly readonly?: boolean
 }
 
 type DatabaseClass = (new (file: string) => Database) & { readonly prototype: object }
@@ -57,39 +59,34 @@ export function adaptSynchronousClients(
     return connection
   }
 
-  /** Each statement of bun:sqlite has methods of its own, so the tables are read as soon as `setup` or a call uses their connection. */
-  function patchBunClient(Client: DatabaseClass): void {
-    for (const name of ['prepare', 'query', 'exec', 'run'])
-      patches.replace(Client.prototype as Methods<Database>, name, (original) => {
-        return function method(...args) {
-          return perform(findConnection(Client, this), String(args[0]), () => original?.apply(this, args))
-        }
-      })
-  }
-
   function patchClient(Client: DatabaseClass): void {
     const probe = new Client(':memory:')
-    const statements = [probe.prepare('select 1'), probe.createTagStore?.() ?? []].flat()
+    const statements = [probe.prepare('select 1') as Statement, probe.createTagStore?.() ?? []].flat().map(unwrap)
+    const isBun = Client === bunSqlite?.Database
     probe.close()
     patches.replace(Client.prototype as Methods<Database>, 'prepare', (original) => {
       return function prepare(...args) {
         const statement = original?.apply(this, args) as Statement
-        origins.set(statement, { connection: findConnection(Client, this), sql: String(args[0]) })
+        origins.set(unwrap(statement), { connection: findConnection(Client, this), sql: String(args[0]) })
         return statement
       }
     })
-    patches.replace(Client.prototype as Methods<Database>, 'exec', (original) => {
-      return function exec(...args) {
-        return perform(findConnection(Client, this), String(args[0]), () => original?.apply(this, args))
-      }
-    })
+    for (const name of isBun ? ['exec', 'run', 'query'] : ['exec'])
+      patches.replace(Client.prototype as Methods<Database>, name, (original) => {
+        return function exec(...args) {
+          return perform(findConnection(Client, this), String(args[0]), () => original?.apply(this, args))
+        }
+      })
     for (const prototype of statements.map((statement): Methods<Statement> => Object.getPrototypeOf(statement)))
-      for (const name of ['run', 'get', 'all', 'iterate'].filter((one) => one in prototype))
+      for (const name of ['run', 'get', 'all', 'iterate', ...(isBun ? ['values', 'raw'] : [])].filter((one) => one in prototype))
         patches.replace(prototype, name, (original) => {
           return function method(...args) {
             const send = (): unknown => original?.apply(this, args)
             const [origin, database] = [origins.get(this), this.database ?? this.db]
-            const sql = this.db === undefined ? (origin?.sql ?? this.source ?? this.sourceSQL) : (args[0] as string[]).join('?')
+            const sql =
+              this.db === undefined
+                ? (origin?.sql ?? this.source ?? this.sourceSQL ?? (isBun ? String(this) : undefined))
+                : (args[0] as string[]).join('?')
             return perform(origin?.connection ?? (database && findConnection(Client, database)), sql, send, this)
           }
         })
@@ -118,8 +115,11 @@ export function adaptSynchronousClients(
     const before = candidates.map(countChanges)
     const result = send()
     const connection = candidates.find((one, i) => countChanges(one) !== before[i])
-    // With RETURNING, the result consists of the changed rows.
-    const hasChanged = Object(result).changes ?? (statement.sourceSQL !== undefined && [result ?? []].flat().length)
+    // With RETURNING, the result consists of the changed rows. The native statements of bun:sqlite return no count.
+    const hasChanged =
+      statement.readonly === false
+        ? candidates.length === 0
+        : (Object(result).changes ?? (statement.sourceSQL !== undefined && [result ?? []].flat().length))
     if (connection !== undefined) origins.set(statement, { connection, sql: undefined })
     else if (hasChanged) run.addUnseen(preparedEarlier)
     return result
@@ -140,7 +140,7 @@ export function adaptSynchronousClients(
   }
 
   const bunSqlite = 'Bun' in globalThis ? (process.getBuiltinModule('bun:sqlite') as { Database: DatabaseClass }) : undefined
-  if (bunSqlite !== undefined) patchBunClient(bunSqlite.Database)
+  if (bunSqlite !== undefined) patchClient(bunSqlite.Database)
   onModule('libsql', patchClient)
   onModule<DatabaseClass>('better-sqlite3', (Client) => unpatched.push(Client))
   visitAddons(patches, (addon) => (hasAddon ||= 'StatementIterator' in addon))
@@ -149,12 +149,16 @@ export function adaptSynchronousClients(
       used.clear()
       patchLoadedClients()
     },
-    beginRun: async (run, ids) => {
+    beginRun: async (_, ids) => {
       isCompared = ids !== undefined
-      if (isCompared && bunSqlite !== undefined) for (const one of used) if (one.isOpen()) tables.prepareSync(run, one, undefined)
       patchLoadedClients()
     },
   }
+}
+
+/** Returns the object whose prototype has the methods. Each statement of bun:sqlite has its own, which call those of a native one. */
+function unwrap(statement: Statement): Statement {
+  return statement.native ?? statement
 }
 
 function createConnection(Client: DatabaseClass, database: Database): SyncSqliteConnection {
