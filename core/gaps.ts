@@ -227,7 +227,7 @@ const kinds = {
   },
   'real-clock': {
     of: 'Races',
-    when: 'the calls depend on the clock of a server, which the search cannot advance',
+    when: 'the calls depend on the clock of a server, or on a clock function that was saved before the search, which the search cannot advance',
     remedy: "Use `checkCluster`, or pass the application's time to the server.",
   },
   'deferred-write': {

@@ -188,9 +188,20 @@ export class RaceClock implements VirtualClock {
 
   /** Lets the time that timers have skipped pass in reality, for a statement that reads the real clock. Call it only if `isNearRealTime`. */
   async catchUp(): Promise<void> {
+    const ms = this.#takeSkippedMs()
+    if (ms > 0) await waitUntilDate(realDateNow() + ms + 1)
+  }
+
+  /** Like `catchUp`, but blocks the thread, for a synchronous reading. */
+  catchUpNow(): void {
+    const ms = this.#takeSkippedMs()
+    if (ms > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms + 1)
+  }
+
+  #takeSkippedMs(): number {
     const ms = this.#timersMs - this.#awaitedMs
     this.#awaitedMs += ms
-    if (ms > 0) await waitUntilDate(realDateNow() + ms + 1)
+    return ms
   }
 
   /**

@@ -9,6 +9,7 @@ import { rawContext, runInContext, runOutside, stopTrackingContexts } from './co
 import { watchTicks } from './microtasks.ts'
 import { watchUncontrolledIo } from './real-io.ts'
 import type { ManagedRun, RunCall } from './run.ts'
+import { watchSavedClocks } from './saved-clocks.ts'
 import { findTimerStarter } from './timers.ts'
 import type { DelegatingStrategy } from './types.ts'
 
@@ -27,6 +28,7 @@ export async function withSchedulerRuntime<T>(body: () => Promise<T>, keepsFakeT
     if (users++ === 0) {
       watchUncontrolledIo(watchers)
       watchTicks(watchers)
+      watchSavedClocks(watchers)
     }
     // Each user asks for virtual time itself, because an earlier one may have kept its fake timers.
     installVirtualTime(time, keepsFakeTimers)
