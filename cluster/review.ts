@@ -7,7 +7,6 @@ import { redactCause } from '../core/redact-error.ts'
 import { plural } from '../core/text/quantities.ts'
 import { uncomparedReplicas } from '../properties/review/objects.ts'
 import { keyValue } from '../properties/specs/key-value.ts'
-import { describeHostLimit, probeHost } from '../runtime/host.ts'
 import { type ClusterConsistency, resolveConsistency } from './consistency-options.ts'
 import {
   type BatchCoverage,
@@ -232,10 +231,6 @@ export class SampleReview {
       ...new Set([...this.#listScope(), ...scope, ...this.#coverage.notes.toSorted()]),
     ]
     if (scope.length < histories.untested.length) lines.push('Only one node made final reads, so no replicas were compared.')
-    if (!probeHost().hasMicrotaskHook)
-      lines.push(
-        `A node may have waited for real I/O unnoticed, because ${describeHostLimit('functions that were saved before the check')}.`,
-      )
     return {
       ...this.#coverage.sample,
       ...summarize([...lines, ...remarks], acceptGaps({ gaps, warnings }, options.accept, false)),

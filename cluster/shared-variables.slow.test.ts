@@ -3,13 +3,13 @@ import { keyValue } from '../properties/index.ts'
 import { checkBriefly } from './testing/check.ts'
 import { createProject } from './testing/project.ts'
 
-const consistency = { spec: keyValue, levels: ['eventual', 'read-your-writes'] }
+const consistency = { spec: keyValue, levels: ['eventual', 'read-your-writes'] } as const
 const mapCalls = `const key = (unique) => 'k' + (unique % 2)
   export const calls = { put: { key, run: (node, value, name) => node.put(name, value) }, get: { key, run: (node, _, name) => node.get(name) } }`
 const ofMap = `${mapCalls}; export const start = (context) => service.start(context), beforeRun = () => service.reset?.()`
 
 /** Returns the options that a test exports. It lies outside this package, whose own functions are never examined. */
-async function load(service, test = ofMap, name = 'service.mjs') {
+async function load(service: string, test = ofMap, name = 'service.mjs') {
   return {
     ...(await import(createProject({ [name]: service, 'check.mjs': `import * as service from './${name}'; ${test}` })('check.mjs'))),
   }

@@ -13,6 +13,7 @@ import net from 'node:net'
 import { types } from 'node:util'
 import { probeHost } from './host.ts'
 import type { AnyFunction, Patches } from './patches.ts'
+import { watchCalls } from './watch-calls.ts'
 
 export interface UnreportedIo {
   /** A plural noun phrase for messages. */
@@ -66,8 +67,9 @@ function listIoFunctions(): IoFunctions[] {
 /** Reports I/O to the observer of the running code, until `patches` is restored. */
 export function watchUnreportedIo(patches: Patches, findObserver: () => UnreportedIoObserver | undefined): void {
   const isFetchNative = fetch === nativeFetch
-  if (!probeHost().updatesImports)
-    watchImportedWrites(patches, () => findObserver()?.onUnreported?.({ what: files, kind: 'synchronous' }, () => false))
+  const reportWrite = (): void => findObserver()?.onUnreported?.({ what: files, kind: 'synchronous' }, () => false)
+  // On Deno, no patch reaches a function that was imported by name. The other changes to files go through the patched functions of `Deno`.
+  if (!probeHost().updatesImports) patches.onRestore(watchCalls([fs.writeFileSync, fs.openSync], reportWrite))
   for (const [owners, names, what, kind] of listIoFunctions()) {
     const start = (args: unknown[], proceed: (args: unknown[]) => unknown): object =>
       startIo(findObserver(), { what, kind }, args, proceed) as object
@@ -89,28 +91,21 @@ export function watchUnreportedIo(patches: Patches, findObserver: () => Unreport
     })
 }
 
+const bunHeap = bun && (process.getBuiltinModule('bun:jsc') as { getProtectedObjects?(): object[]; describe(value: object): string })
+
 /**
- * Calls `observe` before each synchronous write to a file, even if its function was imported by name, which no patch reaches on Deno. It
- * is called by the condition of a breakpoint, which never pauses. The other changes to files go through the patched functions of `Deno`.
+ * Returns a function that tells whether real I/O has started since this call, even through a saved function. It is for Bun, which keeps the
+ * callback or promise of pending I/O from being collected. The event loop must not turn in between.
  */
-function watchImportedWrites(patches: Patches, observe: () => void): void {
-  const session = new (process.getBuiltinModule('node:inspector').Session)()
-  const writers = [fs.writeFileSync, fs.openSync]
-  const handOver = 'counterpoint.writes'
-  Reflect.set(globalThis, handOver, { writers, observe })
-  session.connect()
-  patches.onRestore(() => {
-    session.disconnect()
-    Reflect.deleteProperty(globalThis, handOver)
-  })
-  session.post('Debugger.enable')
-  // Nothing could resume from a `debugger` statement in the user's code.
-  session.post('Debugger.setBlackboxPatterns', { patterns: ['^(file|https?):'] })
-  const condition = `void globalThis['${handOver}'].observe()`
-  for (const i of writers.keys())
-    session.post('Runtime.evaluate', { expression: `globalThis['${handOver}'].writers[${i}]` }, (error, reply) => {
-      if (error === null) session.post('Debugger.setBreakpointOnFunctionCall', { objectId: reply.result.objectId, condition })
-    })
+export function watchPendingIo(): (() => boolean) | undefined {
+  const before = bunHeap?.getProtectedObjects?.()
+  if (bunHeap === undefined || before === undefined) return undefined
+  const isNewWaiter = (object: object): boolean =>
+    !before.includes(object) && /, (AsyncContextFrame|Promise),/.test(bunHeap.describe(object))
+  return () => {
+    const after = bunHeap.getProtectedObjects?.() ?? []
+    return after.length > before.length && after.some(isNewWaiter)
+  }
 }
 
 /** Returns whether a function stands for the runtime's own `fetch`. */

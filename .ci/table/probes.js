@@ -6,11 +6,11 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import crypto from 'node:crypto'
 import { once } from 'node:events'
-import fs, { appendFileSync, writeFileSync } from 'node:fs'
+import fs, { appendFileSync, rmSync, writeFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import http from 'node:http'
 import net from 'node:net'
-import { devNull } from 'node:os'
+import { devNull, tmpdir } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
@@ -189,6 +189,36 @@ function probeSqlite(name) {
   }
 }
 
+/** Returns a check whose statements are all prepared beforehand, so that nothing reveals their connection. */
+export async function checkPreparedStatements(name) {
+  const { Database, DatabaseSync } = await import(name)
+  const db = new (Database ?? DatabaseSync)(':memory:')
+  db.exec('create table counter (n int); insert into counter values (0)')
+  const [read, write] = ['select n from counter', 'update counter set n = ?'].map((sql) => db.prepare(sql))
+  const increment = async () => {
+    const { n } = read.get()
+    await work()
+    write.run(n + 1)
+    return { added: 1 }
+  }
+  return checkRaces({ setup: () => void write.run(0), calls: { ann: increment, bob: increment } })
+}
+
+/** Asserts that a node cannot change a real file through a function that was imported by name. */
+export async function assertFilesAreGuarded() {
+  const folder = fs.mkdtempSync(`${tmpdir()}/counterpoint-`)
+  const file = `${folder}/data`
+  writeFileSync(file, 'old')
+  try {
+    for (const change of [() => writeFileSync(file, 'new'), () => rmSync(file)]) {
+      await assert.rejects(checkCluster({ runs: 3, start: () => ({}), calls: { change } }), /was stopped from changing the real file/)
+      assert.equal(fs.readFileSync(file, 'utf8'), 'old')
+    }
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
+}
+
 export const probes = {
   'models and histories': [
     probeCommand('check ./examples/lost-update.ts', 'check ./examples/lost-update.ts --set workers=1'),
@@ -267,10 +297,10 @@ export const probes = {
     withHttpServer((url) => probeCluster(() => net.connect(Number(url.port), url.hostname))),
     probeCluster(() => new MessageChannel()),
     probeCluster(() => readFile(ownFile)),
-    // The node resumes outside the simulation, and sends no message.
+    // The node resumes outside the simulation, and changes only its memory.
     () =>
       checkCluster({
-        start: ({ disk }) => ({ hash: () => savedPbkdf2('password', 'salt', 1, 8, 'sha1').then((key) => void disk.set('key', key)) }),
+        start: () => ({ hash: () => savedPbkdf2('password', 'salt', 1, 8, 'sha1').then(String) }),
         calls: { hash: (node) => void node.hash() },
       }),
   ],

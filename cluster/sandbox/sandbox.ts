@@ -11,6 +11,7 @@ import { installRandomness } from '../../runtime/randomness.ts'
 import { type RealIoObserver, type RealTimer, watchRealIo } from '../../runtime/real-io.ts'
 import { fileCall } from '../../runtime/resource-types.ts'
 import { interceptUncaught } from '../../runtime/uncaught.ts'
+import { watchPendingIo } from '../../runtime/unreported-io.ts'
 import type { ClusterSimulator, Incarnation } from '../engine/simulator.ts'
 import { guardRealDatabases } from '../sqlite/real-databases.ts'
 import { simulateChannels } from './channels.ts'
@@ -135,6 +136,7 @@ export class Sandbox {
       // The node is idle if our tick was the only one since the last round.
       let expectedTicks = this.#ticks + 1
       const restoreExitCode = findProcess(node)?.lendExitCode()
+      const hasStartedIo = watchPendingIo()
       const poll = (): void => {
         if (this.#ticks > expectedTicks) {
           expectedTicks = this.#ticks + 1
@@ -145,6 +147,7 @@ export class Sandbox {
         restoreExitCode?.()
         try {
           this.#runDeferred()
+          if (hasStartedIo?.()) this.#escape ??= createHostRefusal("a node's real I/O")
           if (this.#escape !== null) throw this.#escape
           onIdle()
           resolve()
