@@ -20,7 +20,7 @@ function measureSleep(read: () => number, ms: number, check: (elapsedMs: number)
     await sleep(ms)
     return read() - start
   }
-  return checkRaces({ setup: () => ({}), calls: { a: measure, b: measure }, check: (_, { a, b }) => check(a) && check(b) })
+  return checkRaces({ setup: () => ({}), calls: { a: measure, b: measure }, check: (_, { a, b }) => check(Number(a)) && check(Number(b)) })
 }
 
 it.each(['Date.now', 'performance.now.bind(performance)', 'process.hrtime.bigint'])(
