@@ -6,7 +6,7 @@ let watchCount = 0
 
 /**
  * Calls `observe` before each call of some functions, until the returned function is called. A condition cannot throw, so if `observe` does,
- * the function gets `undefined` as its first argument. The watch begins a tick later on Deno, and never without V8's inspector.
+ * the function gets an invalid path as its first argument. The watch begins a tick later on Deno, and never without V8's inspector.
  * @param observe receives the position of the function, and its arguments if it declares any
  */
 export function watchCalls(functions: readonly AnyFunction[], observe: (index: number, args?: ArrayLike<unknown>) => void): () => void {
@@ -24,7 +24,7 @@ export function watchCalls(functions: readonly AnyFunction[], observe: (index: n
     const condition =
       parameter === undefined
         ? `void ${box}.observe(${index})`
-        : `try { ${box}.observe(${index}, arguments) } catch { ${parameter} = undefined } false`
+        : `try { ${box}.observe(${index}, arguments) } catch { ${parameter} = '\\0' } false`
     session.post('Runtime.evaluate', { expression: `${box}.functions[${index}]` }, (error, reply) => {
       if (error === null && key in carrier)
         session.post('Debugger.setBreakpointOnFunctionCall', { objectId: reply.result.objectId, condition })

@@ -209,10 +209,11 @@ export async function assertFilesAreGuarded() {
   const folder = fs.mkdtempSync(`${tmpdir()}/counterpoint-`)
   const file = `${folder}/data`
   writeFileSync(file, 'old')
+  const listing = fs.readdirSync('.')
   try {
     for (const change of [() => writeFileSync(file, 'new'), () => rmSync(file)]) {
       await assert.rejects(checkCluster({ runs: 3, start: () => ({}), calls: { change } }), /was stopped from changing the real file/)
-      assert.equal(fs.readFileSync(file, 'utf8'), 'old')
+      assert.deepEqual([fs.readFileSync(file, 'utf8'), fs.readdirSync('.')], ['old', listing])
     }
   } finally {
     rmSync(folder, { recursive: true })
