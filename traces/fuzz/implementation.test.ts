@@ -134,6 +134,34 @@ describe('a nondeterministic model', () => {
     expect(result.actions['none']).toBeGreaterThan(0)
   })
 
+  it('predicts each step of a long walk only a few times, although it often switches', { tags: 'slow' }, async () => {
+    const model = defineModel({
+      name: 'dice',
+      about: 'Throws are added up',
+      state: () => ({ sum: 0 }),
+      actions: (on) => ({ roll: on.action({ over: () => [1, 2], then: (s, pips) => void Object.assign(s, { sum: s.sum + pips }) }) }),
+      properties: () => ({}),
+    })
+    let predictions = 0
+    const createDice = (wrongSum: number): Target =>
+      implementation<{ sum: number }, { sum: number }>({
+        name: 'dice',
+        model,
+        start: () => ({ sum: 0 }),
+        actions: { roll: { do: (one) => Object.assign(one, { sum: one.sum + (one.sum === wrongSum ? 3 : 1) }), with: () => [] } },
+        see: {
+          real: (one) => one.sum,
+          model: ({ sum }) => {
+            predictions++
+            return sum
+          },
+        },
+      })
+    expect(await fuzz(model, createDice(-1), { runs: 1, steps: 300 })).toMatchObject({ verdict: 'conforms', steps: 300 })
+    expect(predictions).toBeLessThan(10 * 300)
+    expect((await fuzz(model, createDice(20), { runs: 1, steps: 100 })).divergence?.trace.steps).toHaveLength(21)
+  })
+
   it('reports a divergence if the implementation takes an element that is not there', async () => {
     const result = await fuzz(pool, implementation(pooling((one) => (one.inside.length === 2 ? 7 : one.take(() => 0)))))
     expect(result.divergence?.trace.steps.map(({ action }) => action)).toEqual(['put', 'put', 'take'])

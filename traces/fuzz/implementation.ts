@@ -1,6 +1,8 @@
 /** Turns a user's in-process implementation into a `Target` by mapping model actions to function calls. */
 
 import { type Json, type Model, type Simulation, type State, UserError } from '../../checker/index.ts'
+import { memoize } from '../../core/collections.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
 import { badHistoryOption } from '../../core/history-options.ts'
 import { plain, sameJson } from '../../core/json.ts'
 import { booleanRule, validateOptions } from '../../core/options.ts'
@@ -105,6 +107,7 @@ export function implementation<System, State>(spec: ImplementationSpec<System, S
   const actions = new Map(
     Object.entries(spec.actions).map(([action, given]) => [action, resolveAction(spec as UntypedSpec, action, given)]),
   )
+  const walkSteps = new WeakMap<AdaptedTransition, CallStep>()
   return {
     name,
     about: `an implementation of ${model.name}`,
@@ -114,7 +117,7 @@ export function implementation<System, State>(spec: ImplementationSpec<System, S
     isImplementation: true,
     isSilent: spec.see === undefined && [...actions.values()].every(({ returns }) => returns === null),
     missing: () => null,
-    plan: (replay) => planOf(spec as UntypedSpec, actions, replay),
+    plan: (replay) => planOf(spec as UntypedSpec, actions, replay, walkSteps),
     open: async (options, _, { trace }) => ({
       ...openInProcess(name, options, () => {
         const { see, isRefusal, stop, realTime } = spec as UntypedSpec
@@ -186,67 +189,87 @@ function callsOf(actions: ReadonlyMap<string, ResolvedAction>): CalledSystem['ca
   return new Map(called.map(([action, { do: perform, returns }]) => [action, { do: perform, isCompared: returns !== null }]))
 }
 
-function planOf(spec: UntypedSpec, actions: ReadonlyMap<string, ResolvedAction>, replayed: Replay): Scenario {
-  const { trace, simulation: sim, transitions } = replayed
-  const mapped = transitions.map(({ action, args }) => {
-    const resolvedAction = actions.get(action)
-    if (resolvedAction !== undefined) return { resolvedAction, args: args.map((label) => removeTags(label)) as readonly Json[] }
-    throw new UserError(
-      'bad-option',
-      `${spec.name}: action ${action} of ${trace.model} is missing; add it to "actions", as null if it needs no call`,
-    )
-  })
+type ResolvedActions = ReadonlyMap<string, ResolvedAction>
+
+/** @param walkSteps caches the steps of walks, because the search for another branch plans many paths with a common prefix */
+function planOf(spec: UntypedSpec, actions: ResolvedActions, replayed: Replay, walkSteps: WeakMap<AdaptedTransition, CallStep>): Scenario {
+  const { trace } = replayed
+  const transitions: readonly AdaptedTransition[] = replayed.transitions
+  const modelSteps = listModelSteps(replayed)
   const predict = ({ simulation, before, after }: ModelStep, i: number, isDisabled = false): Json => {
-    const { resolvedAction, args } = mapped[i] as (typeof mapped)[number]
+    const { resolvedAction, args } = mapStep(spec, actions, transitions[i] as AdaptedTransition)
     const step = { before: viewAt(simulation, before), after: viewAt(simulation, after), args }
     // The model predicts no result for a call that it disables.
     return expectedValue(spec, isDisabled ? { ...resolvedAction, returns: null } : resolvedAction, step)
   }
-  const values = listModelSteps(replayed).map((step, i) => predict(step, i, (transitions[i] as AdaptedTransition).disabled !== undefined))
-  const matchesTrace = (value: Json, i: number): boolean => sameJson(value, values[i])
+  const predictOwn = memoize((i: number) => predict(modelSteps[i] as ModelStep, i, transitions[i]?.disabled !== undefined))
+  const matchesTrace = (value: Json, i: number): boolean => sameJson(value, predictOwn(i))
   const { refusals, judge } = predictCorrectValues(spec.model, replayed, { predict, matchesTrace, see: spec.see?.model })
-  // Without `with`, the process is an argument of the call.
-  const anonymousCalls = new Set([...actions.values()].flatMap((one) => (one.with === null ? [] : one.call)))
   const required = findRequiredSteps(spec.model, replayed)
+  const steps = transitions.map((transition, i) => {
+    const plan = (): CallStep => ({
+      ...planCall(spec, actions, replayed.simulation, transition, predictOwn(i)),
+      of: i + 1,
+      refusals: (refusals[i] ?? []).map((other) => ({ kind: 'ok', value: other })),
+      ...required[i],
+    })
+    return trace.kind === 'path' ? getOrMake(walkSteps, transition, plan) : plan()
+  })
+  return { name: `${trace.property} of ${trace.model}`, steps, history: () => [], judge }
+}
+
+function mapStep(
+  { name, model }: UntypedSpec,
+  actions: ResolvedActions,
+  { action, args }: AdaptedTransition,
+): { readonly resolvedAction: ResolvedAction; readonly args: readonly Json[] } {
+  const resolvedAction = actions.get(action)
+  if (resolvedAction !== undefined) return { resolvedAction, args: args.map((label) => removeTags(label)) as readonly Json[] }
+  throw new UserError(
+    'bad-option',
+    `${name}: action ${action} of ${model.name} is missing; add it to "actions", as null if it needs no call`,
+  )
+}
+
+/** @param value the observation that the model predicts */
+function planCall(
+  spec: UntypedSpec,
+  actions: ResolvedActions,
+  sim: Simulation,
+  transition: AdaptedTransition,
+  value: Json,
+): Omit<CallStep, 'of'> {
+  const { action, process, disabled } = transition
+  const { resolvedAction, args } = mapStep(spec, actions, transition)
+  const argumentList = callUserFunction(
+    `${spec.name}: "with" of ${action}`,
+    () => resolvedAction.with?.(...(args as readonly never[])) ?? args,
+  )
+  const text = describeStep(transition)
+  const hasSameCall = (other: Pick<AdaptedTransition, 'action'>): boolean => actions.get(other.action)?.call === resolvedAction.call
+  // Without `with`, the process is an argument of the call.
+  const mayBeAnonymous = [...actions.values()].some((other) => other.call === resolvedAction.call && other.with !== null)
+  const hasCall = spec.actions[action] !== null
+  const states = disabled?.former ?? transition.former
+  const [former] = states
+    ? tryExpectedValue(spec, resolvedAction, { before: viewAt(sim, states[0]), after: viewAt(sim, states[1]), args })
+    : []
+  const showsBug = (observed: Json): boolean => sameJson((observed as Observation).seen, (former as Observation).seen)
   return {
-    name: `${trace.property} of ${trace.model}`,
-    steps: transitions.map(({ action, args: labels, process, disabled, former: unfixed }: AdaptedTransition, i): CallStep => {
-      const { resolvedAction, args } = mapped[i] as (typeof mapped)[number]
-      const value = values[i] as Json
-      const argumentList = callUserFunction(
-        `${spec.name}: "with" of ${action}`,
-        () => resolvedAction.with?.(...(args as readonly never[])) ?? args,
-      )
-      const text = describeStep({ action, args: labels, ...(disabled && { disabled }) })
-      const hasSameCall = (other: Pick<AdaptedTransition, 'action'>): boolean => actions.get(other.action)?.call === resolvedAction.call
-      const hasCall = spec.actions[action] !== null
-      const states = disabled?.former ?? unfixed
-      const [former] = states
-        ? tryExpectedValue(spec, resolvedAction, { before: viewAt(sim, states[0]), after: viewAt(sim, states[1]), args })
-        : []
-      const showsBug = (observed: Json): boolean => sameJson((observed as Observation).seen, (former as Observation).seen)
-      return {
-        step: {
-          kind: 'operation',
-          actor: process === null ? 'environment' : String(process),
-          operation: resolvedAction.call,
-          argument: plain(argumentList),
-        },
-        text,
-        of: i + 1,
-        allowed: [{ kind: 'ok', value }],
-        refusals: (refusals[i] ?? []).map((other) => ({ kind: 'ok', value: other })),
-        show: formatObservation,
-        hasCall,
-        mayShareCall: (other) => other.process === process && hasSameCall(other),
-        ...(anonymousCalls.has(resolvedAction.call) && { mayShareAnonymousCall: hasSameCall }),
-        ...required[i],
-        ...(disabled && hasCall && expectNoEffect(text, value, former)),
-        ...(!disabled && former !== undefined && !showsBug(value) && { showsBug }),
-      }
-    }),
-    history: () => [],
-    judge,
+    step: {
+      kind: 'operation',
+      actor: process === null ? 'environment' : String(process),
+      operation: resolvedAction.call,
+      argument: plain(argumentList),
+    },
+    text,
+    allowed: [{ kind: 'ok', value }],
+    show: formatObservation,
+    hasCall,
+    mayShareCall: (other) => other.process === process && hasSameCall(other),
+    ...(mayBeAnonymous && { mayShareAnonymousCall: hasSameCall }),
+    ...(disabled && hasCall && expectNoEffect(text, value, former)),
+    ...(!disabled && former !== undefined && !showsBug(value) && { showsBug }),
   }
 }
 
