@@ -1,9 +1,16 @@
 /** Reads and assigns the variables of closures through V8's inspector. A session on its own thread is synchronous, and opens no port. */
 
 import type { Runtime, Session } from 'node:inspector'
+import { groupBy } from './collections.ts'
 import { getOrMake } from './get-or-make.ts'
 
 export type Closure = (...given: never[]) => unknown
+
+interface ClosureVariable {
+  /** A function that names the variable. */
+  readonly holder: Closure
+  readonly name: string
+}
 
 /** Reads and assigns one variable. */
 export interface Accessor {
@@ -113,32 +120,47 @@ export class ClosureInspector {
    * Collects accessors for variables until `stop` is called. Only code inside a scope can assign its variables, so each accessor is created by
    * the condition of a breakpoint, which never pauses. A variable gets one when its function is first called.
    */
-  collectAccessors<V extends { readonly holder: Closure; readonly name: string }>(
-    variables: readonly V[],
-  ): readonly [accessors: ReadonlyMap<V, Accessor>, stop: () => void] {
+  collectAccessors<V extends ClosureVariable>(variables: readonly V[]): readonly [accessors: ReadonlyMap<V, Accessor>, stop: () => void] {
     const accessors = new Map<V, Accessor>()
     if (variables.length === 0) return [accessors, () => {}]
-    const breakpoints = new Map<Closure, object>()
+    // The closures of one function expression share their code, which takes only one breakpoint.
+    const groups = Object.values(groupBy(variables, ({ holder }) => JSON.stringify(this.#readInternal(holder, '[[FunctionLocation]]'))))
     this.#post('Debugger.enable')
-    Reflect.set(globalThis, handOver, (index: number, get: Accessor['get'], set: Accessor['set']): void => {
-      const variable = variables[index] as V
-      accessors.set(variable, { get, set })
+    Reflect.set(globalThis, handOver, (index: number, name: string, accessor: Accessor): void => {
+      const pending = groups[index] as V[]
+      const namesakes = pending.filter((variable) => variable.name === name)
+      if (namesakes.length === 0) return
+      const owners = this.#selectAssigned(namesakes, accessor)
+      for (const variable of owners ?? []) accessors.set(variable, accessor)
+      groups[index] = pending.filter((variable) => !(owners ?? namesakes).includes(variable))
       // A function with a breakpoint is slow.
-      const breakpoint = breakpoints.get(variable.holder)
-      if (breakpoints.delete(variable.holder)) this.#post('Debugger.removeBreakpoint', breakpoint)
+      if (groups[index].length === 0) this.#post('Debugger.removeBreakpoint', breakpoints[index])
     })
-    for (const holder of new Set(variables.map((variable) => variable.holder))) {
-      const handOvers = variables.flatMap(({ name, holder: own }, index) =>
-        own === holder ? `globalThis['${handOver}'](${index}, () => ${name}, (${name}_) => { ${name} = ${name}_ })` : [],
+    const breakpoints = groups.map((group, index): object => {
+      const handOvers = [...new Set(group.map(({ name }) => name))].map(
+        (name) => `globalThis['${handOver}'](${index}, '${name}', { get: () => ${name}, set: (${name}_) => { ${name} = ${name}_ } })`,
       )
-      const parameters = { objectId: this.#identify(holder), condition: `void (${handOvers.join()})` }
-      breakpoints.set(holder, this.#post('Debugger.setBreakpointOnFunctionCall', parameters))
-    }
+      const parameters = { objectId: this.#identify((group[0] as V).holder), condition: `void (${handOvers.join()})` }
+      return this.#post('Debugger.setBreakpointOnFunctionCall', parameters)
+    })
     const stop = (): void => {
       Reflect.deleteProperty(globalThis, handOver)
       this.#post('Debugger.disable')
     }
     return [accessors, stop]
+  }
+
+  /** Returns the variables that an accessor assigns, by trying it, or `null` if it belongs to a constant. */
+  #selectAssigned<V extends ClosureVariable>(variables: readonly V[], { get, set }: Accessor): V[] | null {
+    const [value, marker] = [get(), {}]
+    try {
+      set(marker)
+    } catch {
+      return null
+    }
+    const assigned = variables.filter(({ holder, name }) => this.readScopes(holder).some((scope) => scope[name] === marker))
+    set(value)
+    return assigned
   }
 
   #withBox<T>(run: () => T): T {

@@ -51,6 +51,15 @@ describe('a model is rejected by the name of', { tags: 'slow' }, () => {
       { outside: 'let isHeld = false', first: 'isHeld = true', second: 's.n = +isHeld; isHeld = false' },
       'isHeld',
     ],
+    [
+      'one of two counters from the same factory',
+      {
+        outside: 'const make = () => { let n = 0; return () => n++ }, [log, next] = [make(), make()]',
+        first: 'log()',
+        second: 's.n = next()',
+      },
+      'n',
+    ],
     ['a counter that supplies IDs', { outside: 'let next = 0', second: 's.n = next++' }, 'next'],
     [
       'an instance of a class',
