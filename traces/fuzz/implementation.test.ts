@@ -483,6 +483,11 @@ describe('an invalid implementation', () => {
     expect(() => leaseWith({ actions })).toThrow(message)
   })
 
+  it.each(['name', 'model', 'actions'])('is rejected without %s', (option) => {
+    const spec = { name: 'a pool', model: pool, start: () => ({}), actions: {}, [option]: undefined }
+    expect(() => implementation(spec)).toThrow(`implementation: the option "${option}" is missing; add it`)
+  })
+
   it('is rejected by fuzz if it is for another model', async () => {
     await expect(fuzz(pool, lease())).rejects.toThrow('none supports the models leases, not pool')
   })

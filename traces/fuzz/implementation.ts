@@ -5,7 +5,7 @@ import { memoize } from '../../core/collections.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { badHistoryOption } from '../../core/history-options.ts'
 import { plain, sameJson } from '../../core/json.ts'
-import { booleanRule, validateOptions } from '../../core/options.ts'
+import { booleanRule, stringRule, validateOptions } from '../../core/options.ts'
 import type { AdaptedTransition } from '../document/adapt-trace.ts'
 import type { Replay } from '../document/replay.ts'
 import { literal } from '../drawing/literal.ts'
@@ -95,9 +95,11 @@ export function implementation<System, State>(spec: ImplementationSpec<System, S
   validateOptions(
     'implementation',
     spec,
-    { name: true, model: true, start: true, actions: true, see: true, isRefusal: true, stop: true, realTime: booleanRule },
+    { name: stringRule, model: true, start: true, actions: true, see: true, isRefusal: true, stop: true, realTime: booleanRule },
     badHistoryOption,
   )
+  const missing = (['name', 'model', 'actions'] as const).find((option) => spec[option] === undefined)
+  if (missing !== undefined) throw new UserError('bad-option', `implementation: the option "${missing}" is missing; add it`)
   const { name, model } = spec
   requireFunctions(name, { start: spec.start, isRefusal: spec.isRefusal, stop: spec.stop })
   if (spec.see !== undefined) {
