@@ -2,7 +2,7 @@
  * Tests whether the refusal of a step says anything about the trace's bug. Code that refuses every call, as after a failed login, refuses
  * the decisive one too. A **control walk** is a short path of the correct design that ends with the refused action.
  */
-import { program, type Simulation, simulation } from '../../checker/index.ts'
+import { program, type Simulation, simulation, type Transition } from '../../checker/index.ts'
 import { createGap, type Gap } from '../../core/gaps.ts'
 import { canonicalKey, type Json, sameJson } from '../../core/json.ts'
 import type { Replay } from '../document/replay.ts'
@@ -70,7 +70,12 @@ function createCorrectSimulation({ trace, program: { model, registry }, simulati
   return correct
 }
 
-/** Lists the shortest paths that end with an action. If it lies too deep, they are the trace without one of its steps. */
+/**
+ * Lists the shortest paths that end with an action. If it lies too deep, they are the trace without one of its steps.
+ *
+ * The last control is the trace without overlap, in which the refused process starts after the others. Code that is stricter than the
+ * design, such as a store with snapshots, may refuse the action in all the other controls.
+ */
 function listControls(sim: Simulation, { states, transitions }: Replay, action: string): StatePath[] {
   const start: StatePath = { states: states.slice(0, 1), transitions: [] }
   const endsWithAction = (path: StatePath): boolean => path.transitions.at(-1)?.action === action
@@ -88,5 +93,9 @@ function listControls(sim: Simulation, { states, transitions }: Replay, action: 
     .slice(0, transitions.findLastIndex((step) => step.action === action) + 1)
     .filter((step) => !('disabled' in step))
   const shortened = controls.length > 0 ? [] : prefix.map((_, i) => applySimilarSteps(sim, start, prefix.toSpliced(i, 1)))
-  return [...controls, ...shortened.filter(endsWithAction)].slice(0, maxControls)
+  const isOwn = ({ process }: Transition): boolean => process === prefix.at(-1)?.process
+  const serial = prefix.every(isOwn)
+    ? []
+    : [applySimilarSteps(sim, start, [...prefix.filter((step) => !isOwn(step)), ...prefix.filter(isOwn)])]
+  return [...[...controls, ...shortened.filter(endsWithAction)].slice(0, maxControls), ...serial.filter(endsWithAction)]
 }

@@ -1,7 +1,9 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
+import get from 'lodash/get.js'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { check, defineModel } from '../../checker/index.ts'
+import { transactions } from '../../models/index.ts'
 import { withWaitLimit } from '../../servers/wait-limit.ts'
 import type { TraceDocument } from '../document/format.ts'
 import { replay } from '../document/replay.ts'
@@ -65,6 +67,33 @@ describe('a refused step', () => {
     expect(await replayWith(actions)).toMatchObject({ verdict: 'inconclusive', gaps: [{ name, isAccepted: false }] })
     expect(await replayWith(actions, [name])).toMatchObject({ verdict: 'prevented', gaps: [{ name, isAccepted: true }] })
   })
+})
+
+it('prevents a read skew in a store that is stricter than the design, but not in one that reads nothing', async () => {
+  const constants = { control: 'mvcc-read-committed', workload: 'read-skew', check: 'serializable' }
+  const skew = check(transactions, { constants }).violations[0]?.trace as TraceDocument
+  type Rows = Record<string, number>
+  const replayOnStore = (isWorking: boolean) =>
+    replayOnTarget(
+      transactions,
+      skew,
+      implementation({
+        name: 'snapshots',
+        model: transactions,
+        start: () => ({ rows: {} as Rows, views: [] as Rows[] }),
+        actions: {
+          begin: ({ rows, views }, t: number) => Object.assign(views, { [t]: { ...rows } }),
+          write: ({ views }, t: number, key: string) => Object.assign(views[t] as Rows, { [key]: t }),
+          commit: ({ rows, views }, t: number) => isWorking && Object.assign(rows, views[t]),
+          read: {
+            do: ({ views }, t: number, key: string) => views[t]?.[key] ?? null,
+            returns: ({ after, args }) => get(after, `transaction.${args[0]}.reads`, [{ version: null }]).at(-1)?.version,
+          },
+        },
+      }),
+    )
+  expect((await replayOnStore(true)).verdict).toBe('prevented')
+  expect((await replayOnStore(false)).gaps).toMatchObject([{ name: 'always-refused:read' }])
 })
 
 describe('a step that leaves the state unchanged', () => {
