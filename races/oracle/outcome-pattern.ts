@@ -10,6 +10,7 @@ import { containsWord } from './fixtures.ts'
 import { isIssued } from './id-origin.ts'
 import { findConflictingPaths, isSatisfiable, type MatchConditions } from './matching.ts'
 import { elementsOf, isJsonObject, isTableName, type RaceOutcome, type RunClock, thrownKey } from './outcome.ts'
+import { compileRowId } from './row-ids.ts'
 import { listMembers, matchUnordered, pairRows, toCanonicalText, type ValuePattern } from './row-pairing.ts'
 import { isIdField, isSameOffset, type TextHole, TextSamples } from './text-pattern.ts'
 import { FieldSamples, type FieldVariation, maskVaryingWords, type Scalar, type VaryingFields } from './varying-fields.ts'
@@ -44,6 +45,7 @@ export class RaceOutcomePattern {
   readonly varyingFractions: Set<string> = new Set()
   readonly #ids: ReadonlySet<string>
   readonly #varying: VaryingFields | undefined
+  readonly #serialRuns: readonly RaceOutcome[]
   /** The places of all values and names of the outcome, each before those within it. */
   readonly #places: Set<Place> = new Set()
   /** The names of the fixtures to which each place refers. */
@@ -51,8 +53,12 @@ export class RaceOutcomePattern {
   readonly #results: Map<string, ValuePattern>
   readonly #state: readonly { readonly name: string; readonly key: ValuePattern; readonly entry: ValuePattern; readonly place: Place }[]
 
-  /** @param runs all runs of the serial order, including `outcome` */
-  constructor(outcome: RaceOutcome, runs: readonly RaceOutcome[], varying?: VaryingFields) {
+  /**
+   * @param runs all runs of the serial order, including `outcome`
+   * @param serialRuns the runs of all serial orders, to which the caller may add
+   */
+  constructor(outcome: RaceOutcome, runs: readonly RaceOutcome[], varying?: VaryingFields, serialRuns: readonly RaceOutcome[] = runs) {
+    this.#serialRuns = serialRuns
     this.outcome = outcome
     this.#ids = collectIds(outcome)
     this.#varying = varying
@@ -301,7 +307,7 @@ export class RaceOutcomePattern {
     }
     const pattern = this.#compileParts(value, parts, place)
     if (!isExact(pattern)) this.generated.add(place.path)
-    return pattern
+    return compileRowId(value, clock, place, pattern, this.#serialRuns)
   }
 
   /** Returns the name of the fixture that a hole holds. A short ID can equal one by chance, so every run of the order must refer to it. */

@@ -34,8 +34,22 @@ export interface RunClock {
   readonly mayShareDates?: boolean
   /** The positions of the ID generators, which act as logical clocks. */
   readonly idRanges?: Run['idRanges']
+  readonly newRows?: NewRows | undefined
   readonly fixtures?: Fixtures | undefined
 }
+
+/** A row whose ID SQLite has chosen in a run; see row-ids.ts. */
+export interface NewRow {
+  /** The number of new rows in its table that have a lower ID. */
+  readonly rank: number
+  /** The random text that stands for the ID in keys and foreign keys. */
+  readonly token: string
+}
+
+/** The new rows of a run, by table and ID. */
+export type NewRows = ReadonlyMap<string, ReadonlyMap<string, NewRow>>
+
+export const newRowsByRun: WeakMap<Run, NewRows> = new WeakMap()
 
 /** The only keys of the objects that stand for an unordered collection, and for the error of a call. */
 export const unorderedKey = '<unordered>'
@@ -73,6 +87,7 @@ export async function captureOutcome(
     virtualMs: run.nowMs + driftMs,
     mayShareDates: (run.startsTogether || run.hasSameTickStart) && ticks > 0,
     idRanges: run.idRanges,
+    newRows: newRowsByRun.get(run),
     fixtures,
   }
   return { results: Object.fromEntries(results), state: Object.fromEntries(stored), clock }

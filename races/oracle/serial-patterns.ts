@@ -43,6 +43,8 @@ const slowTickMs = 5
 export class SerialPatterns {
   /** The serial runs so far, by their order and answers as JSON. */
   readonly #samples: Map<string, SerialSamples> = new Map()
+  /** The outcomes of all those runs. */
+  readonly #outcomes: RaceOutcome[] = []
   readonly varying: VaryingFields = new VaryingFields()
   /** The fixtures that are told apart. The calls may choose among the others by chance, as by their random IDs. */
   fixtureScope: FixtureScope = 'all'
@@ -144,12 +146,14 @@ export class SerialPatterns {
       return this.learn(order, answers, (await this.#runner.run(order, answers)).execution.outcome, hasExpiry)
     }
     samples.outcomes.push(outcome)
+    this.#outcomes.push(outcome)
     if (!isCompared) {
       samples.patterns = [...samples.patterns, new RaceOutcomePattern(outcome, [outcome])]
       return
     }
     const addSample = (sample: RaceOutcome): RaceOutcomePattern => {
       samples.outcomes.push(sample)
+      this.#outcomes.push(sample)
       this.#compilePatterns(samples)
       return samples.patterns.at(-1) as RaceOutcomePattern
     }
@@ -304,7 +308,7 @@ export class SerialPatterns {
 
   #compilePatterns(samples: SerialSamples): void {
     const outcomes = [...samples.outcomes]
-    samples.patterns = samples.varied.map((varied) => new RaceOutcomePattern(varied, outcomes, this.varying))
+    samples.patterns = samples.varied.map((varied) => new RaceOutcomePattern(varied, outcomes, this.varying, this.#outcomes))
   }
 }
 

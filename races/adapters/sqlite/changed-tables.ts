@@ -4,8 +4,8 @@
  */
 import { randomUUID } from 'node:crypto'
 import { thrownText } from '../../../core/errors.ts'
-import { getOrMake } from '../../../core/get-or-make.ts'
 import { recordInitialData } from '../../oracle/initial-data.ts'
+import { type NewRows, newRowsByRun } from '../../oracle/outcome.ts'
 import type { Run } from '../../scheduler/run.ts'
 import { listChangedRows } from '../sql/changed-rows.ts'
 import type { ParsedSql } from '../sql/statement.ts'
@@ -107,14 +107,15 @@ export class ChangedTables {
     for (const { product, read, initial } of this.#databases)
       await reportFailure(run, product, async () => {
         const current = await read()
-        const tokens = this.#createKeyTokens(initial, current)
+        const newRows = this.#findNewRows(initial, current)
+        newRowsByRun.set(run, new Map([...(newRowsByRun.get(run) ?? []), ...newRows]))
         for (const name of new Set([...initial.keys(), ...current.keys()])) {
           let label = `table ${name}`
           for (let i = 2; labels.has(label); i++) label = `table ${name} (${i})`
           labels.add(label)
           const [before, after] = [initial.get(name)?.rows ?? [], current.get(name)]
           recordInitialData(run, label, before)
-          const changes = after && listChangedRows({ added: replaceKeys(name, after, tokens), removed: before }, after.primaryKey)
+          const changes = after && listChangedRows({ added: replaceKeys(name, after, newRows), removed: before }, after.primaryKey)
           if (changes?.size !== 0 || this.#regular?.has(label)) state[label] = changes ?? '<dropped>'
         }
       })
@@ -166,17 +167,17 @@ export class ChangedTables {
   }
 
   /**
-   * Returns, by table and key, a random token for each row whose key SQLite chose in this run. The oracle recognizes IDs by their
-   * differing between runs, and a row ID cannot be skipped without inserting a row.
+   * Returns the rows whose keys SQLite chose in this run, each with a random token. The oracle recognizes IDs by their differing between
+   * runs, and a row ID cannot be skipped without inserting a row.
    */
-  #createKeyTokens(initial: EmbeddedTables, current: EmbeddedTables): Map<string, Map<unknown, string>> {
-    const tokens = new Map<string, Map<unknown, string>>()
-    for (const [name, { rows, key }] of current) {
-      if (key === undefined || [...this.#inserts].some((sql) => givesKey(sql, name, key))) continue
+  #findNewRows(initial: EmbeddedTables, current: EmbeddedTables): NewRows {
+    const tables = [...current].flatMap(([name, { rows, key }]) => {
+      if (key === undefined || [...this.#inserts].some((sql) => givesKey(sql, name, key))) return []
       const known = new Set(initial.get(name)?.rows.map((row) => row[key]))
-      for (const row of rows) if (!known.has(row[key])) getOrMake(tokens, name, () => new Map()).set(row[key], randomUUID())
-    }
-    return tokens
+      const ids = rows.flatMap((row) => (known.has(row[key]) ? [] : String(row[key]))).sort((a, b) => Number(a) - Number(b))
+      return [[name, new Map(ids.map((id, rank) => [id, { rank, token: randomUUID() }]))] as const]
+    })
+    return new Map(tables)
   }
 }
 
@@ -244,9 +245,9 @@ function givesKey({ targets, tokens }: ParsedSql, table: string, key: string): b
   return position >= 0 && tokens[tokens.indexOf('values', at) + 2 + position] !== 'null'
 }
 
-function replaceKeys(name: string, { rows, key, parents }: EmbeddedTable, tokens: Map<string, Map<unknown, string>>): SqliteRow[] {
+function replaceKeys(name: string, { rows, key, parents }: EmbeddedTable, newRows: NewRows): SqliteRow[] {
   const replace = (value: unknown, column: string): unknown =>
-    tokens.get(parents.get(column) ?? (column === key ? name : ''))?.get(value) ?? value
+    newRows.get(parents.get(column) ?? (column === key ? name : ''))?.get(String(value))?.token ?? value
   return rows.map((row) => mapColumns(row, replace))
 }
 
