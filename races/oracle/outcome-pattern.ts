@@ -10,6 +10,7 @@ import { containsWord } from './fixtures.ts'
 import { isIssued } from './id-origin.ts'
 import { findConflictingPaths, isSatisfiable, type MatchConditions } from './matching.ts'
 import { elementsOf, isJsonObject, isTableName, type RaceOutcome, type RunClock, thrownKey } from './outcome.ts'
+import { allowRoundedTimes } from './rounded-times.ts'
 import { compileRowId } from './row-ids.ts'
 import { listMembers, matchUnordered, pairRows, toCanonicalText, type ValuePattern } from './row-pairing.ts'
 import { isIdField, isSameOffset, type TextHole, TextSamples } from './text-pattern.ts'
@@ -307,7 +308,7 @@ export class RaceOutcomePattern {
     }
     const pattern = this.#compileParts(value, parts, place)
     if (!isExact(pattern)) this.generated.add(place.path)
-    return compileRowId(value, clock, place, pattern, this.#serialRuns)
+    return compileRowId(value, clock, place, allowRoundedTimes(value, clock, pattern), this.#serialRuns)
   }
 
   /** Returns the name of the fixture that a hole holds. A short ID can equal one by chance, so every run of the order must refer to it. */

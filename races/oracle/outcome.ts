@@ -28,6 +28,8 @@ export interface RunClock {
   readonly lastMs: number
   /** The distance of a mocked date from those bounds, which then hold only for the real clocks. */
   readonly mockOffsetMs?: number | undefined
+  /** The mocked date at which the calls started. */
+  readonly mockedMs?: number | undefined
   /** The time that the calls took by their own clock. */
   readonly virtualMs: number
   /** Whether different calls may have read the same date, and so generated equal values from it. */
@@ -78,12 +80,13 @@ export async function captureOutcome(
   ])
   const stored = Object.entries(state ?? {}).map(([name, value]) => [name, copier.copy(value)])
   await Promise.all(copier.bodyReads)
-  const { driftMs, ticks, mockOffsetMs } = run.callClock
+  const { driftMs, ticks, mockOffsetMs, mockedMs } = run.callClock
   const lastMs = run.clock?.dateMs ?? realDateNow() + (mockOffsetMs ?? 0)
   const clock = {
     firstMs,
     lastMs: mockOffsetMs === undefined ? lastMs : Math.max(lastMs - mockOffsetMs, realDateNow()),
     mockOffsetMs,
+    mockedMs,
     virtualMs: run.nowMs + driftMs,
     mayShareDates: (run.startsTogether || run.hasSameTickStart) && ticks > 0,
     idRanges: run.idRanges,

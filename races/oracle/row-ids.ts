@@ -23,8 +23,10 @@ interface IdPlace {
 /** A table whose IDs a place holds. */
 interface TableLink {
   readonly table: string
-  /** Whether an ID may follow its row to another rank. One with the same rank in every order may belong to a fixture in another table. */
+  /** Whether the IDs surely follow their rows. One that has the same rank in every order may belong to a fixture in another table. */
   readonly followsRow: boolean
+  /** Whether the values differ between serial runs, as they do with `AUTOINCREMENT`. */
+  readonly varies: boolean
 }
 
 /** Matches the other fields that can hold an ID. A result without members has the empty name. */
@@ -55,16 +57,20 @@ export function compileRowId(
   if (tables.length === 0) return plain
   const form = formOf(value)
   const known = getOrMake(knownLinks, place, () => new Map())
-  const choose = (way: 'rank' | 'row'): MatchConditions['pairs'][number] => [compileRowId, way, compileRowId, place.path]
   return {
     match: (other, clock, conditions) => {
       const links = getOrMake(known, String([serialRuns.length, form, tables]), () => findLinks(place, form, tables, serialRuns))
       if (links.length === 0 || clock.newRows === undefined || formOf(other) !== form) return plain.match(other, clock, conditions)
-      const alternatives = links.flatMap(({ table, followsRow }) => {
+      const alternatives = links.flatMap(({ table, followsRow, varies }) => {
         const [{ rank, token }, actual] = [findRow(value, table, ownClock) as NewRow, findRow(other, table, clock)]
-        const ways: MatchConditions['pairs'][] = actual?.rank === rank || other === value ? [followsRow ? [choose('rank')] : []] : []
-        if (followsRow && actual !== undefined) ways.push([choose('row'), [token, actual.token, token, place.path]])
-        return ways.map((pairs) => ({ pairs, choices: [] }))
+        const choose = (way: 'rank' | 'row', ...pairs: MatchConditions['pairs']): MatchConditions => ({
+          pairs: followsRow ? [[compileRowId, way, compileRowId, place.path], ...pairs] : pairs,
+          choices: [],
+        })
+        return [
+          ...(actual?.rank === rank || other === value ? [choose('rank')] : []),
+          ...(actual !== undefined && (followsRow || varies) ? [choose('row', [token, actual.token, token, place.path])] : []),
+        ]
       })
       conditions.choices.push(alternatives)
       return alternatives.length > 0
@@ -74,13 +80,16 @@ export function compileRowId(
 
 /** Selects the tables whose new IDs are in all values of one form at a place. */
 function findLinks(place: IdPlace, form: string, tables: readonly string[], serialRuns: readonly RaceOutcome[]): TableLink[] {
+  const runs = serialRuns
+    .map((run) => ({ clock: run.clock, values: place.read(run).filter((value) => formOf(value) === form) }))
+    .filter(({ values }) => values.length > 0)
+  const differ = (lists: unknown[][]): boolean => new Set(lists.map((list) => String(list.toSorted()))).size > 1
+  const varies = differ(runs.map(({ values }) => values))
   return tables.flatMap((table) => {
-    const ranks = serialRuns
-      .map((run) => place.read(run).flatMap((value) => (formOf(value) === form ? [findRow(value, table, run.clock)?.rank] : [])))
-      .filter(({ length }) => length > 0)
-    const followsRow = isNamedAfter(place, table) || new Set(ranks.map((list) => String(list.sort()))).size > 1
+    const ranks = runs.map(({ clock, values }) => values.map((value) => findRow(value, table, clock)?.rank))
     // A random text that happens to end in an ID has its form in only one run.
-    return ranks.length < 2 || ranks.flat().includes(undefined) ? [] : { table, followsRow }
+    if (runs.length < 2 || ranks.flat().includes(undefined)) return []
+    return { table, followsRow: isNamedAfter(place, table) || differ(ranks), varies }
   })
 }
 

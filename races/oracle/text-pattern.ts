@@ -25,7 +25,7 @@ const isoTime = String.raw`\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|
 const httpTime = String.raw`[A-Z][a-z]{2}, \d\d [A-Z][a-z]{2} \d{4} \d\d:\d\d:\d\d GMT`
 /** The pattern of a Unix timestamp between 2001 and 2096, in seconds, milliseconds or microseconds. */
 const epochTime = String.raw`[1-3]\d{9}(?:\d{3}){0,2}(?:\.\d+)?`
-const timeSource = `${isoTime}|${httpTime}|${epochTime}`
+export const timeSource: string = `${isoTime}|${httpTime}|${epochTime}`
 /** The characters of Base64, Nano IDs and JSON Web Tokens. */
 const wordCharacters = String.raw`[\w+/.-]`
 
@@ -47,8 +47,8 @@ const minGeneratedLength = 6
 const minIdDistance = 1000
 /** The number of characters by which the lengths of two tokens from one generator may differ. */
 const lengthSlack = 3
-/** The distance from a mocked date within which a time may be computed from it: a year. */
-const maxMockDistanceMs = 366 * 86_400_000
+/** The distance from a run's date within which a time may be computed from it: a year. */
+const maxClockDistanceMs = 366 * 86_400_000
 
 /** The strings and numbers at one place of an outcome, such as a column, in several runs of one serial order. */
 export class TextSamples {
@@ -146,8 +146,12 @@ export class TextSamples {
 }
 
 /** Returns whether a text is a time near a mocked date. All runs start at that date, so they cannot show whether it is a clock reading. */
-function mayFollowMockedDate(text: string, { firstMs, mockOffsetMs }: RunClock): boolean {
-  return mockOffsetMs !== undefined && Math.abs((parseTime(text) ?? Number.NaN) - firstMs - mockOffsetMs) <= maxMockDistanceMs
+function mayFollowMockedDate(text: string, clock: RunClock): boolean {
+  return clock.mockOffsetMs !== undefined && isNearClock(parseTime(text) ?? Number.NaN, clock)
+}
+
+export function isNearClock(dateMs: number, { firstMs, mockOffsetMs = 0 }: RunClock): boolean {
+  return Math.abs(dateMs - firstMs - mockOffsetMs) <= maxClockDistanceMs
 }
 
 /**
@@ -192,7 +196,7 @@ const wholeEpochTime = new RegExp(`^${epochTime}$`)
 const wholeTextTime = new RegExp(`^(?:${isoTime}|${httpTime})$`)
 
 /** Returns the milliseconds since 1970, or `null` if the text is not a time. */
-function parseTime(text: string): number | null {
+export function parseTime(text: string): number | null {
   if (wholeEpochTime.test(text)) return Number(text) * 10 ** (13 - (text.split('.')[0] as string).length)
   return (wholeTextTime.test(text) && Date.parse(text.replace(/(:\d\d(?:\.\d+)?[+-]\d\d)$/, '$1:00'))) || null
 }

@@ -52,7 +52,8 @@ export function measureClockOffsets(): void {
 export class RaceClock implements VirtualClock {
   /** The date at the start of the calls, apart from any mock. */
   startMs = 0
-  /** The distance of the test's mocked date from `startMs`, if it has one. */
+  /** The test's mocked date, if it has one, and its distance from `startMs`. */
+  mockedMs: number | undefined
   mockOffsetMs: number | undefined
   /** The time that readings have added to the date. */
   driftMs = 0
@@ -97,6 +98,7 @@ export class RaceClock implements VirtualClock {
   start(dateMs: number, mockedMs: number | undefined): void {
     this.startMs = dateMs
     if (mockedMs === undefined) return
+    this.mockedMs = mockedMs
     this.mockOffsetMs = mockedMs - dateMs
     this.#mockLeadMs = this.#setupMock?.dateMs === mockedMs ? this.#setupMock.leadMs : this.mockOffsetMs
     this.#latestMs = mockedMs
