@@ -120,12 +120,21 @@ for (const [name, programs] of versions)
       ["'insert into t values ($1)', ['now']", ['real-clock']],
       [`"insert into t values ('NOW()')"`, ['real-clock']],
       [`"insert into t values ('now'::timestamptz)"`, []],
+      [`"select from t where at::date = 'today'"`, ['real-clock']],
+      ["'update t set label = $1, at = $2', ['a', 'Tomorrow']", ['real-clock']],
+      ["'update t set label = $2, at = $1', [null, 'today']", []],
+      [`"select from t where label in ('now', 'yesterday')"`, []],
     ])('has a gap for query(%s) only if it reads the real clock', async (args, gaps) => {
       const entry = createProject({ 'app.mjs': `${poolHeader}\nexport async function stamp() { await pool.query(${args}) }` })('app.mjs')
-      const programs = { app: { entry }, db: { server, prepare: 'create table t (at timestamptz)' } }
+      const programs = { app: { entry }, db: { server, prepare: 'create table t (at timestamptz, label text)' } }
       const calls = { stamp: (node: Untyped) => node.stamp() }
       const result = await checkCluster({ programs, calls, faults: [], runs: 2, accept: gaps })
       expect(result.gaps.map(({ name }) => name)).toEqual(gaps)
+    })
+
+    it("takes 'today' and its relatives from the node's clock if they have a cast", async () => {
+      const body = `return (await query("select concat_ws(' ', 'yesterday'::date, 'today'::date, 'Tomorrow'::timestamp) days"))[0].days`
+      expect(await evaluate(body, { server })).toBe('2023-12-31 2024-01-01 2024-01-02 00:00:00')
     })
 
     it('keeps now() for a transaction, and never gives two statements the same time', async () => {

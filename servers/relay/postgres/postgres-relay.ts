@@ -12,6 +12,7 @@ import { clearTimeout, setTimeout } from 'node:timers'
 import type { Client } from 'pg'
 import { badOption } from '../../../core/errors.ts'
 import { createGap, type Gap } from '../../../core/gaps.ts'
+import { getOrMake } from '../../../core/get-or-make.ts'
 import { RandomStream } from '../../../core/random-stream.ts'
 import { clip } from '../../../core/text/text.ts'
 import type { Relay, RelayClient, RelayClock, RelaySession } from '../relay.ts'
@@ -68,6 +69,8 @@ class PostgresRelay implements Relay, SessionHost {
   #links: ServerLink[] = []
   /** The relay's own connection, which holds the locks on which sessions sleep. */
   #control!: Client
+  /** Caches the results of `#mayBeTime`. */
+  readonly #timeProbes: Map<string, Promise<boolean>> = new Map()
   #controlPid = 0
   #random!: RandomStream
   /** See `AttemptPlan.commitMs`. It is 0 in half of the runs, which saves their round trips. */
@@ -266,12 +269,12 @@ class PostgresRelay implements Relay, SessionHost {
     for (const { statement } of batch.executed)
       if (statement.forbidden !== undefined)
         throw this.#refuse(`sent ${statement.forbidden}, which would reach beyond the scratch database; move it to prepare`)
-    const sql = batch.findNow()?.sql.replace(/\s+/g, ' ').trim()
-    if (sql !== undefined)
-      this.clockGap ??= createGap('real-clock', {
-        cause: `A node sent the value 'now', which reads the real clock if it is a time: ${clip(sql, 120)}.`,
-        remedy: 'Use now() or the date of the node.',
-      })
+    for (const { sql, word, probe } of batch.listTimeWords())
+      if (this.clockGap === undefined && (await getOrMake(this.#timeProbes, probe, () => this.#mayBeTime(word, probe))))
+        this.clockGap = createGap('real-clock', {
+          cause: `A node sent the value ${word}, which reads the real clock if it is a time: ${clip(sql.replace(/\s+/g, ' ').trim(), 120)}.`,
+          remedy: 'Use now(), current_date or the date of the node.',
+        })
     const others = [...this.#sessions].filter((other) => other !== session)
     const rivals = others.filter((other) => other.isRunning && this.#waits.get(other)?.blockers.includes(this.#controlPid) === false)
     const watchesCommits = this.#observer !== undefined || others.some(({ isListening }) => isListening)
@@ -290,6 +293,20 @@ class PostgresRelay implements Relay, SessionHost {
     session.undo()
     await this.#review(pollMs.likely)
     wait.parking = 'parked'
+  }
+
+  /**
+   * Returns whether the server would read a word as a time, by having it parse a statement with an invalid time in that place. If it cannot
+   * parse the statement for another reason, only `'now'` counts, since the other words are common as text.
+   */
+  async #mayBeTime(word: string, probe: string): Promise<boolean> {
+    // The extended protocol refuses several statements, so nothing is executed. Another session may have locked a table.
+    const query = { text: `prepare probe as ${probe}`, queryMode: 'extended' }
+    await this.#control.query('begin; set local lock_timeout = 1')
+    const { code = '' } = Object(await this.#control.query(query).catch((error: unknown) => error))
+    await this.#control.query('rollback; deallocate all')
+    // The first code is that of an invalid time. Another invalid value, or a parameter that is no longer used, shows that there is none.
+    return code === '22007' || (/now/i.test(word) && !/^(22|42P18|$)/.test(code))
   }
 
   /** Waits until the links of the backends that a statement has terminated are closed. */

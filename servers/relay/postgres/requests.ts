@@ -41,11 +41,21 @@ export class MessageBatch implements RelayRequest {
     return this.executed.some(({ statement }) => test(statement))
   }
 
-  /** Returns a statement that has the string `'now'`, in its text or as a parameter. */
-  findNow(): Statement | undefined {
-    const isNow = (value: unknown): boolean => typeof value === 'string' && /^now(\(\))?$/i.test(value)
-    return this.executed.find(({ statement, bind }) => statement.mentionsNow || (bind && decodeParameters(bind.bytes).some(isNow)))
-      ?.statement
+  /**
+   * Lists the statements that have a string such as `'now'` or `'today'`, in their text or as a parameter. If that stands for a time, the
+   * server takes it from its real clock. `probe` is the statement with a string in its place that is no time.
+   */
+  listTimeWords(): { readonly sql: string; readonly word: string; readonly probe: string }[] {
+    const words = /'(now|today|tomorrow|yesterday)(\(\))?'/gi
+    return this.executed.flatMap(({ statement: { sql, rewritten }, bind }) => {
+      const values = bind === undefined ? [] : decodeParameters(bind.bytes)
+      const filled = rewritten.replace(/\$(\d+)/g, (placeholder, n) => {
+        const literal = `'${values[n - 1]}'`
+        return literal.match(words)?.[0] === literal ? literal : placeholder
+      })
+      const [word] = filled.match(words) ?? []
+      return word === undefined ? [] : { sql, word, probe: filled.replace(words, "'no time'") }
+    })
   }
 
   describe(): RequestText | undefined {

@@ -14,6 +14,7 @@ it.each([
 it.each([
   "select 'current_date', E'\\' current_date', \"current_date\" -- current_date",
   'select t.current_date, 1 as current_time, current_date_of, /* current_date */ 1',
+  "select 'today'::timeframe",
   'update settings set lock_timeout = 5',
   "insert into log values ('x; drop role admin')",
   'create user mapping for public server s',

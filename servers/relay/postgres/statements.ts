@@ -41,8 +41,6 @@ export interface Statement {
   readonly mentionsAdvisoryLock: boolean
   readonly mentionsTermination: boolean
   readonly mentionsListen: boolean
-  /** Whether it has the string `'now'` without a cast. If that stands for a time, the server takes it from its real clock. */
-  readonly mentionsNow: boolean
 }
 
 /** Matches a comment, a string or a quoted name. Dollar quotes count as code, since they mostly hold the bodies of functions. */
@@ -51,8 +49,15 @@ const opaqueParts = new RegExp(opaque, 'gi')
 /** Matches where a statement can begin, also inside a block. */
 const start = String.raw`(?<=^|;|\$\w*\$|\b(?:begin|then|else|loop)\b|\*/|--.*\n)\s*`
 const names = timeoutNames.join('|')
+/** The values of the strings that the server would take from its real clock. */
+const timeWords: Readonly<Record<string, string>> = {
+  now: 'now()',
+  today: '"current_date"()',
+  tomorrow: '("current_date"() + 1)',
+  yesterday: '("current_date"() - 1)',
+}
 const clockReads = new RegExp(
-  String.raw`('now'(?=\s*::\s*(?:time|date)))|${opaque}|(?<![\w.$]|\bas\s+)(${clockKeywords.join('|')})(?![\w$])(\s*\()?`,
+  String.raw`'(now|today|tomorrow|yesterday)'(?=\s*::\s*(?:time(?:stamp)?(?:tz)?|date)\b)|${opaque}|(?<![\w.$]|\bas\s+)(${clockKeywords.join('|')})(?![\w$])(\s*\()?`,
   'gi',
 )
 const timeoutWrites = new RegExp(String.raw`(${start}(?:set(?:\s+(?:local|session))?|reset)\s+|\bset_config\s*\(\s*')(${names})\b`, 'gi')
@@ -110,7 +115,6 @@ export function analyzeStatement(sql: string): Statement {
     mentionsAdvisoryLock: /advisory_(un)?lock/i.test(code),
     mentionsTermination: /pg_terminate_backend/i.test(code),
     mentionsListen: /\blisten\b/i.test(sql),
-    mentionsNow: /'now(\(\))?'/i.test(rewritten),
   }
   cache.set(sql, statement)
   return statement
@@ -119,7 +123,7 @@ export function analyzeStatement(sql: string): Statement {
 /** Replaces keywords such as `CURRENT_TIMESTAMP` with calls. Unlike a function, a keyword cannot be redefined. */
 export function replaceClockKeywords(sql: string): string {
   return sql.replace(clockReads, (text, literal?: string, keyword?: string, parenthesis?: string) => {
-    if (literal !== undefined) return 'now()'
+    if (literal !== undefined) return timeWords[literal.toLowerCase()] as string
     return keyword === undefined ? text : `"${keyword.toLowerCase()}"${parenthesis ?? '()'}`
   })
 }
