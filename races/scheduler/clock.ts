@@ -59,6 +59,8 @@ export class RaceClock implements VirtualClock {
   driftMs = 0
   /** The number of steps that have read the date. */
   ticks = 0
+  /** Whether the current step has read the date. */
+  isReadInStep = false
   /** Whether code has read a clock that moves between steps. */
   hasMoved = false
   /** Whether a statement has reached a database whose clock runs at the real rate. */
@@ -80,7 +82,6 @@ export class RaceClock implements VirtualClock {
   /** The latest reading of the date. */
   #latestMs = 0
   #steps = 0
-  #isReadInStep = false
   /** Whether `setup` or a database may have read the real clock since the latest reading. */
   #mayLagRealTime = true
   /** The distances of the clocks from the real date, once they run at the real rate again. */
@@ -123,7 +124,7 @@ export class RaceClock implements VirtualClock {
 
   /** Returns a date that is later than those of all earlier steps. */
   readDate(): number {
-    if (!this.#isReadInStep && this.#finalLeadsMs === undefined && this.#motion !== undefined) {
+    if (!this.isReadInStep && this.#finalLeadsMs === undefined && this.#motion !== undefined) {
       this.hasMoved = true
       const followsRealTime = this.#mayLagRealTime && (this.mockOffsetMs === undefined || this.hasMovedDatabase)
       const databaseMs = realDateNow() + (this.hasMovedDatabase ? this.databaseLeadMs : 0)
@@ -131,7 +132,7 @@ export class RaceClock implements VirtualClock {
       this.driftMs += Math.max(0, earliestMs - this.peekDate()) + this.#motion.tickMs - 1
       this.ticks++
       this.#latestMs = this.peekDate()
-      this.#isReadInStep = true
+      this.isReadInStep = true
       this.#mayLagRealTime = false
     }
     return this.peekDate()
@@ -157,7 +158,7 @@ export class RaceClock implements VirtualClock {
   beginStep(followsDatabase = false): void {
     this.#mayLagRealTime ||= followsDatabase
     this.#steps++
-    this.#isReadInStep = false
+    this.isReadInStep = false
   }
 
   /** The lead of a database's clock over the real time; see database-clock.ts. */

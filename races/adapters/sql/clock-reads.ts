@@ -20,17 +20,23 @@ export const postgresClockTypes: Readonly<Record<string, string>> = {
   current_date: 'date',
 }
 
+/** Matches the strings that PostgreSQL takes from its real clock if their type is a time. */
+export const timeWord: RegExp = /'(now|today|tomorrow|yesterday)(\(\))?'/i
+
+/** Returns whether such a string may be a time, because it is cast to one, compared by order, or is a `'now'` that is stored. */
+function isTimeWord(text: SqlText, i: number): boolean {
+  if (text.at(i + 1) === ':') return /^: : (text : : )?(time(stamp)?(tz)?|date)\b/.test(text.tokens.slice(i + 1, i + 7).join(' '))
+  if (/(\b(time\w*|date|zone|between)|(?<![-<>#=@])[<>]=?)\s*$/i.test(text.sql.slice(text.starts[i - 3], text.starts[i]))) return true
+  const use = classifyRead(text, { first: i, name: '' })
+  return /^'now/i.test(text.at(i)) && use.kind === 'stored' && use.column !== undefined
+}
+
 const findRead: Readonly<Record<ClockDialect, (text: SqlText, i: number) => ClockRead | undefined>> = {
   postgres(text, i) {
     const [name, before] = [text.nameAt(i), text.at(i - 1)]
     const read = { first: i, last: text.at(i + 1) === '(' ? text.skip(i + 1) - 1 : i, name, isMovable: true }
     if (Object.hasOwn(postgresClockTypes, text.at(i))) return before === '.' || before === 'as' ? undefined : read
-    if (/^'(now|today|tomorrow|yesterday)(\(\))?'$/i.test(name))
-      return /^(time|date|zone|[<>]|: : (text : : )?(time|date))/.test(
-        text.at(i + 1) === ':' ? text.tokens.slice(i + 1, i + 7).join(' ') : before,
-      )
-        ? { ...read, last: i, isMovable: false }
-        : undefined
+    if (timeWord.exec(name)?.[0] === name) return isTimeWord(text, i) ? { ...read, last: i, isMovable: false } : undefined
     if (read.last === i || (before === '.' && text.nameAt(i - 2) !== 'pg_catalog')) return undefined
     if (/^(now|(transaction|statement|clock)_timestamp)$/.test(name) && read.last === i + 2)
       return { ...read, first: before === '.' ? i - 2 : i }

@@ -20,6 +20,7 @@ it.each([
   'delete from jobs where until < app.wall()',
   "begin execute 'delete from jobs where until < now()'; end",
   "select * from jobs where until < 'now'::timestamptz",
+  "select * from jobs where until <= 'now'",
 ])('finds the comparison in %s', (code) => {
   expect(inspect(code).obstacle).toBe('it')
 })
@@ -30,6 +31,7 @@ it.each([
   ["update jobs set a = 1, until = now() + interval '5s' where id > 1", 'jobs', 'until'],
   ['update jobs set done_at = case when a > 1 then now() end', 'jobs', 'done_at'],
   ["insert into audit (op, at) values (data ->> 'op', now())", 'audit', 'at'],
+  ["update jobs set seen = 'NOW()'", 'jobs', 'seen'],
   ['insert into audit select now(), new.*', 'audit', undefined],
   ['insert into jobs values (1) on conflict (id) do update set seen = now()', 'jobs', 'seen'],
   ['create function pg_temp.f() as $f$ begin insert into jobs (seen) values (now()); end $f$; select pg_temp.f()', 'jobs', 'seen'],
@@ -38,10 +40,11 @@ it.each([
   expect(inspect(code)).toMatchObject({ compares: false, stamped: [{ table, column }] })
 })
 
-it.each(["select * from t where a < 'now()x' and b = 'now' -- or now()", 'select t.current_date, app.now(), age(a, b), again() from t'])(
-  'finds no reading in %s',
-  (code) => expect(inspect(code).reads).toBe(false),
-)
+it.each([
+  "select * from t where a < 'now()x' and b = 'now' -- or now()",
+  "update t set a = 'today' where b <> 'now' and c ->> 'now' = 'x'",
+  'select t.current_date, app.now(), age(a, b), again() from t',
+])('finds no reading in %s', (code) => expect(inspect(code).reads).toBe(false))
 
 it('lists only the names in the condition that has the reading', () => {
   const sql = 'with due as (select id from jobs where (until < now()) for update) update jobs set seen = 1'

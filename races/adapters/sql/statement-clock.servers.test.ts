@@ -200,6 +200,41 @@ describe.skipIf(postgresSkipNote !== '')(`the stored code of PostgreSQL${postgre
     expect(result).toMatchObject({ exhausted: false, gaps: [{ name: 'real-clock', cause: expect.stringContaining('column seen_at') }] })
   })
 
+  it("has a gap if 'now' is a parameter that is compared, or stored and then compared", async () => {
+    const searchWith = (...statements) =>
+      checkRaces({
+        setup,
+        calls: {
+          async a() {
+            await sleep(60_000)
+            for (const sql of statements) await pool.query(sql, sql.includes('$1') ? ['now'] : [])
+          },
+        },
+        check: () => true,
+      })
+    const stamp = 'update beats set ends_at = $1'
+    await expect(searchWith('delete from beats where ends_at <= $1')).rejects.toThrow(/real-clock.*because of 'now'/s)
+    await expect(searchWith(stamp, 'delete from beats where ends_at < now()')).rejects.toThrow(/real-clock.*column ends_at/s)
+    expect(await searchWith(stamp, 'select from beats where n::text = $1')).toMatchObject({ exhausted: true })
+  })
+
+  it("has a gap if the application compares a trigger's time with its own, but not if it passes that time on", async () => {
+    const searchWith = (use, sql = 'update beats set n = 1 returning *') =>
+      checkRaces({
+        setup,
+        calls: { a: () => sleep(60_000).then(() => pool.query(sql).then(({ rows }) => use(rows[0]))) },
+        check: () => true,
+      })
+    const isStale = (row) => Date.now() - row.seen_at > 30_000
+    for (const use of [isStale, (row) => row.seen_at.getTime() < Date.now()])
+      await expect(searchWith(use)).rejects.toThrow(/real-clock.*column seen_at, which the application compares/s)
+    for (const use of [(row) => JSON.stringify({ row, at: Date.now() }), (row) => row.seen_at.getTime()])
+      expect(await searchWith(use)).toMatchObject({ exhausted: true })
+    expect(await searchWith(isStale, 'select * from beats')).toMatchObject({ exhausted: true })
+    vi.useFakeTimers({ toFake: ['Date'], now: Date.UTC(2024, 0, 1) })
+    await expect(searchWith(isStale, 'select * from beats').finally(vi.useRealTimers)).rejects.toThrow(/has mocked Date.*column seen_at/)
+  })
+
   it('names the real clock when a test fails because a lease has not ended', async () => {
     const work = () =>
       pool

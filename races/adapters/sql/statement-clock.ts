@@ -1,10 +1,14 @@
 /** Decides with which lead each SQL statement reads the clock, and notices when a statement cannot get one; see database-clock.ts. */
 
+import { getOrMake } from '../../../core/get-or-make.ts'
+import { listCallerFiles } from '../../../runtime/caller-files.ts'
+import { realDateNow } from '../../../runtime/real-time.ts'
+import { isApplicationFile } from '../../scheduler/call-sites.ts'
 import { rawContext } from '../../scheduler/context.ts'
 import type { DatabaseClock } from '../../scheduler/database-clock.ts'
 import { noteRealComparison, noteRealReading } from '../../scheduler/real-clock.ts'
 import type { Run } from '../../scheduler/run.ts'
-import { type ClockColumn, listNames } from './clock-reads.ts'
+import { type ClockColumn, listNames, timeWord } from './clock-reads.ts'
 import { type ColumnDefaults, type ShiftedSql, shiftSql } from './clock-shift.ts'
 import { type ClockSchema, type ClockUses, findClockAnalysis } from './clock-uses.ts'
 import { type ClockDialect, SqlText } from './sql-text.ts'
@@ -19,6 +23,8 @@ export interface ClockShift {
 
 export interface ClockedStatement {
   readonly sql: string
+  /** The statement with its parameters filled in. */
+  readonly filled?: string
   readonly schema: ClockSchema | undefined
   /** The schemas in which the connection looks for tables, if they are known. */
   readonly searchPath?: readonly string[] | undefined
@@ -34,6 +40,8 @@ export class StatementClock {
   #clock: DatabaseClock | undefined
   /** The columns that have stored the real time while statements had a lead. */
   readonly #stale: Map<string, ClockColumn> = new Map()
+  /** Those columns for each run in which they have done so. */
+  readonly #staleByRun: WeakMap<Run, Set<ClockColumn>> = new WeakMap()
   /** The lead with which each connection began its latest transaction. */
   readonly #transactionLeads: WeakMap<object, number> = new WeakMap()
 
@@ -46,11 +54,12 @@ export class StatementClock {
     const { callClock, settings } = run
     const clock = settings.databaseClock
     this.#clock = clock
-    const uses = findClockAnalysis(this.#dialect, statement.schema).inspect(statement.sql, statement.fixedBy)
+    const { sql, filled = sql } = statement
+    const uses = findClockAnalysis(this.#dialect, statement.schema).inspect(timeWord.test(filled) ? filled : sql, statement.fixedBy)
     const obstacle = uses.obstacle ?? this.#findStaleComparison(statement, uses, callClock.mockOffsetMs !== undefined)
     if (obstacle !== undefined) clock?.stop(obstacle)
     if (!clock?.isMovable) {
-      if (uses.compares) noteRealComparison(run, statement.sql, clock?.obstacle)
+      if (uses.compares) noteRealComparison(run, sql, clock?.obstacle)
       if (uses.reads) await noteRealReading(run, uses.compares)
       return undefined
     }
@@ -64,10 +73,32 @@ export class StatementClock {
     const real = uses.reads && callClock.databaseLeadMs !== 0 ? listRealColumns() : []
     if (real.length > 0) await noteRealReading(run, false)
     const leadMs = clock.takeLead()
-    if (leadMs !== 0) for (const one of real) this.#stale.set(`${one.table}.${one.column}`, one)
+    for (const one of leadMs === 0 ? [] : real) {
+      this.#stale.set(`${one.table}.${one.column}`, one)
+      getOrMake(this.#staleByRun, run, () => new Set()).add(one)
+    }
     if (!isInTransaction) this.#transactionLeads.set(connection, leadMs)
     if (statement.fixedBy !== undefined || !(uses.reads || this.#dialect === 'mysql')) return undefined
     return this.#createShift(clock, statement, leadMs, this.#transactionLeads.get(connection) ?? leadMs)
+  }
+
+  /**
+   * Watches the dates in the result of a call's statement that come from the real clock. The application compares one with its own clock
+   * if it converts it to a number in a step in which it also reads the date. Returning, storing or formatting it does no harm.
+   */
+  watchRows(run: Run, { sql, schema }: ClockedStatement, result: unknown): void {
+    const { callClock } = run
+    if (this.#dialect !== 'postgres' || callClock.isNearRealTime) return
+    const { text } = findClockAnalysis(this.#dialect, schema).inspect(sql)
+    const stale = [...(this.#staleByRun.get(run) ?? []), ...(callClock.mockedMs === undefined ? [] : this.#listStamped(schema, text))]
+    if (stale.length === 0) return
+    const isReal = (ms: number): boolean => Math.abs(ms - realDateNow()) < Math.abs(ms - callClock.peekDate())
+    const rows = [result].flat().flatMap((one): object[] => Object(one).rows ?? [])
+    for (const [name, value] of rows.flatMap((row) => Object.entries(row)))
+      if (value instanceof Date && stale.some(({ column }) => isSameName(column, name)) && isReal(value.getTime()))
+        watchNumber(value, () => {
+          if (callClock.isReadInStep) noteRealComparison(run, sql, `column ${name}, which the application compares with its own date`)
+        })
   }
 
   /** Like `prepare`, for a statement that is sent directly, such as one of `setup` or `check`. */
@@ -108,13 +139,17 @@ export class StatementClock {
     return shiftSql(text, { dialect: this.#dialect, leadMs, transactionLeadMs, findDefaults })
   }
 
+  /** Lists the columns of a text's tables that the database fills. Under a mocked date, they have the real time in the rows of `setup`. */
+  #listStamped(schema: ClockSchema | undefined, text: SqlText): ClockColumn[] {
+    const tables = listNames(text).flatMap((name) => schema?.findTables(name.toLowerCase()) ?? [])
+    return tables.flatMap((table) => findClockAnalysis(this.#dialect, schema).listStamped(table))
+  }
+
   /** Returns a noun phrase for a column that may hold the real time, if a statement compares it with the moved clock or with a parameter. */
   #findStaleComparison({ schema }: ClockedStatement, { comparedNames, text }: ClockUses, isMocked: boolean): string | undefined {
     if (comparedNames.length === 0 && this.#stale.size === 0) return undefined
     const names = listNames(text)
-    // Under a mocked date, the rows of `setup` and of earlier hooks have such columns too.
-    const tables = isMocked ? names.flatMap((name) => schema?.findTables(name.toLowerCase()) ?? []) : []
-    const stale = [...this.#stale.values(), ...tables.flatMap((table) => findClockAnalysis(this.#dialect, schema).listStamped(table))]
+    const stale = [...this.#stale.values(), ...(isMocked ? this.#listStamped(schema, text) : [])]
     // The parameter is probably computed from the application's date.
     const isBounded = (i: number): boolean => /^[<>] (= )?[$?:@]/.test(text.tokens.slice(i + 1, i + 4).join(' '))
     const compared = isMocked ? comparedNames : [...comparedNames, ...text.tokens.flatMap((_, i) => (isBounded(i) ? text.nameAt(i) : []))]
@@ -125,6 +160,19 @@ export class StatementClock {
       `the times that the database itself stores in ${found.column === undefined ? `table ${found.table}` : `column ${found.column}`}`
     )
   }
+}
+
+/** Calls `onUse` in a microtask whenever the application's own code converts a date to a number. */
+function watchNumber(date: Date, onUse: () => void): void {
+  const ms = (): number => Date.prototype.getTime.call(date)
+  function getTime(): number {
+    const [file = ''] = listCallerFiles(getTime, 3)
+    if (isApplicationFile(file)) queueMicrotask(onUse)
+    return ms()
+  }
+  // The built-in `toJSON` calls `valueOf`.
+  const methods = { getTime, valueOf: getTime, toJSON: () => new Date(ms()).toJSON() }
+  for (const [name, value] of Object.entries(methods)) Object.defineProperty(date, name, { value, configurable: true, writable: true })
 }
 
 function isSameName(a: string | undefined, b: string | undefined): boolean {
