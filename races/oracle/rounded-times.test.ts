@@ -5,10 +5,10 @@ import { RaceOutcomePattern } from './outcome-pattern.ts'
 
 const midnightMs = Date.UTC(2027, 2, 1)
 const step = controlled(async () => {}, 'step')
-const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms))
+const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
 
 /** Returns whether one value matches another, if their runs begin at some time before midnight and take 10 s. */
-function matches(expected, actual, earlyMs) {
+function matches(expected: string | number, actual: string | number, earlyMs: number) {
   const clock = { firstMs: midnightMs - earlyMs, lastMs: midnightMs - earlyMs + 10_000, virtualMs: 10_000 }
   const outcome = { results: { ann: expected }, state: {}, clock }
   return new RaceOutcomePattern(outcome, [outcome]).matches({ ...outcome, results: { ann: actual } })
@@ -41,7 +41,7 @@ it('accepts calls that read a later minute in a serial order than if they overla
 it('finds a lost update of one day if the date is mocked at midnight', async () => {
   vi.useFakeTimers({ toFake: ['Date'], now: midnightMs })
   onTestFinished(() => void vi.useRealTimers())
-  async function extend(plan) {
+  async function extend(plan: { until: string }) {
     const untilMs = Date.parse(plan.until)
     await step()
     plan.until = new Date(untilMs + 86_400_000).toISOString().slice(0, 10)

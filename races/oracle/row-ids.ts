@@ -56,7 +56,7 @@ export function compileRowId(
   )
   if (tables.length === 0) return plain
   const form = formOf(value)
-  const known = getOrMake(knownLinks, place, () => new Map())
+  const known = getOrMake(knownLinks, place, () => new Map<string, TableLink[]>())
   return {
     match: (other, clock, conditions) => {
       const links = getOrMake(known, String([serialRuns.length, form, tables]), () => findLinks(place, form, tables, serialRuns))

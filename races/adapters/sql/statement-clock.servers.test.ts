@@ -201,7 +201,7 @@ describe.skipIf(postgresSkipNote !== '')(`the stored code of PostgreSQL${postgre
   })
 
   it("has a gap if 'now' is a parameter that is compared, or stored and then compared", async () => {
-    const searchWith = (...statements) =>
+    const searchWith = (...statements: string[]) =>
       checkRaces({
         setup,
         calls: {
@@ -219,16 +219,17 @@ describe.skipIf(postgresSkipNote !== '')(`the stored code of PostgreSQL${postgre
   })
 
   it("has a gap if the application compares a trigger's time with its own, but not if it passes that time on", async () => {
-    const searchWith = (use, sql = 'update beats set n = 1 returning *') =>
+    type Row = { seen_at: Date }
+    const searchWith = (use: (row: Row) => unknown, sql = 'update beats set n = 1 returning *') =>
       checkRaces({
         setup,
         calls: { a: () => sleep(60_000).then(() => pool.query(sql).then(({ rows }) => use(rows[0]))) },
         check: () => true,
       })
-    const isStale = (row) => Date.now() - row.seen_at > 30_000
-    for (const use of [isStale, (row) => row.seen_at.getTime() < Date.now()])
+    const isStale = (row: Row) => Date.now() - Number(row.seen_at) > 30_000
+    for (const use of [isStale, (row: Row) => row.seen_at.getTime() < Date.now()])
       await expect(searchWith(use)).rejects.toThrow(/real-clock.*column seen_at, which the application compares/s)
-    for (const use of [(row) => JSON.stringify({ row, at: Date.now() }), (row) => row.seen_at.getTime()])
+    for (const use of [(row: Row) => JSON.stringify({ row, at: Date.now() }), (row: Row) => row.seen_at.getTime()])
       expect(await searchWith(use)).toMatchObject({ exhausted: true })
     expect(await searchWith(isStale, 'select * from beats')).toMatchObject({ exhausted: true })
     vi.useFakeTimers({ toFake: ['Date'], now: Date.UTC(2024, 0, 1) })

@@ -45,30 +45,32 @@ describe.each(Object.entries(clients))('the tables of %s', (name, Client) => {
   })
 
   describe.each(['', 'autoincrement'])('with the key `integer primary key %s`', (modifier) => {
+    const keep = (_db: Libsql.Database, id: number) => id
+    const readNumber = (db: Libsql.Database, sql: string) => Object.values(db.prepare(sql).all()[0] as object)[0] as number
+    const findLast = (db: Libsql.Database) => readNumber(db, 'select max(id) from orders')
+
     /** Each call adds an order and an item, which refers to it without a foreign key, and returns what `toResult` makes of them. */
-    function search(toResult, findId = (_db, id) => id, findReference = findId) {
+    function search(toResult: (id: number, position: number) => unknown, findId = keep, findReference = keep) {
       const db = new Client(':memory:')
       db.exec(`create table orders (id integer primary key ${modifier}, who text unique);
         create table items (id integer primary key ${modifier}, order_id int, who text, position int)`)
       async function call(who: string) {
-        const id = db.prepare('insert into orders (who) values (?)').run(who).lastInsertRowid
+        const id = db.prepare('insert into orders (who) values (?)').run(who).lastInsertRowid as number
         await fetchRate()
-        const [{ position }] = db.prepare('select count(*) + 1 as position from items').all()
+        const position = readNumber(db, 'select count(*) + 1 from items')
         db.prepare('insert into items values (null, ?, ?, ?)').run(findReference(db, id), who, position)
         return toResult(findId(db, id), position)
       }
       return checkRaces({ setup: () => db.exec('delete from items; delete from orders'), calls: twice(call) })
     }
-    const findLast = (db) => db.prepare('select max(id) as id from orders').all()[0].id
-    const keep = (_db, id) => id
 
     it.each([
-      ['beside other numbers', (id, position) => ({ id, userId: 1, position })],
-      ['alone', (id) => id],
-      ['in a path', (id) => ({ location: `/v1/orders/${id}` })],
+      ['beside other numbers', (id: number, position: number) => ({ id, userId: 1, position })],
+      ['alone', (id: number) => id],
+      ['in a path', (id: number) => ({ location: `/v1/orders/${id}` })],
     ])('accept a row ID that is returned %s, unless it is that of another call', { tags: 'slow' }, async (_, toResult) => {
       expect(await search(toResult)).toMatchObject({ exhausted: true })
-      await raceOf(search(toResult, findLast, keep))
+      await raceOf(search(toResult, findLast))
     })
 
     it('show a reference to the row of another call in a column without a foreign key', { tags: 'slow' }, async () => {
