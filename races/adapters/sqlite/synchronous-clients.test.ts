@@ -20,7 +20,7 @@ describe.each(Object.entries(clients))('the tables of %s', (name, Client) => {
     void db.exec(`pragma synchronous = off; create table if not exists wallets (cents int); delete from wallets; insert into wallets values (${cents});
       create table if not exists entries (id integer primary key, who text); delete from entries`)
   const prepareWrite = (db: Libsql.Database) => db.prepare('update wallets set cents = cast(? as int) + 1')
-  const twice = (call: (who: string) => Promise<void>) => ({ ann: () => call('ann'), bob: () => call('bob') })
+  const twice = (call: (who: string) => Promise<unknown>) => ({ ann: () => call('ann'), bob: () => call('bob') })
 
   async function deposit(db: Libsql.Database, write = prepareWrite(db)): Promise<void> {
     const [{ cents }] = db.prepare("select cents || '' as cents from wallets").all() as [{ cents: string }]
