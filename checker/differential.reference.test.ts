@@ -117,6 +117,9 @@ describe('on random models', () => {
 
   it('a witness search finds a shortest witness, or explores the whole space if there is none', () => {
     forRandomModels(({ model, program: p, reference }) => {
+      // A witness search checks no invariant, so it stores no initial state outside the boundary, even one that violates an invariant.
+      const [sim, { keeps }] = [simulation(p), p]
+      fc.pre(keeps === null || sim.initialStates().some((state) => sim.observe(state, 'boundary', keeps.inside).result))
       for (const [witness, { kind }] of p.properties) {
         if (kind !== 'sometimes') continue
         const result = check(model, { ...wholeSpace, witness })

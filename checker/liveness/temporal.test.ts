@@ -193,8 +193,9 @@ describe('on random graphs', () => {
     fc.assert(
       fc.property(graphs, properties, extras, (given, property, extra) => {
         const graph = { ...given, initial: [...new Set([0, ...given.initial])] }
-        const general = check(modelOf(graph, temporal(formulaOf(property as LivenessProperty)), extra)).verdict
-        expect(general).toBe(check(modelOf(graph, property, extra)).verdict)
+        // Only the fast path has a gap for a `leadsTo` whose first condition is never true.
+        const fast = check(modelOf(graph, property, extra), { accept: ['vacuous-property:property'] })
+        expect(check(modelOf(graph, temporal(formulaOf(property as LivenessProperty)), extra)).verdict).toBe(fast.verdict)
       }),
       { numRuns: effort(200) },
     )
