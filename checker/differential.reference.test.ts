@@ -116,14 +116,14 @@ describe('on random models', () => {
   })
 
   it('a witness search finds a shortest witness, or explores the whole space if there is none', () => {
-    forRandomModels(({ model, program: p, reference }) => {
-      // A witness search checks no invariant, so it stores no initial state outside the boundary, even one that violates an invariant.
-      const [sim, { keeps }] = [simulation(p), p]
-      fc.pre(keeps === null || sim.initialStates().some((state) => sim.observe(state, 'boundary', keeps.inside).result))
+    forRandomModels(({ model, program: p }) => {
+      // A witness search checks no invariant, so it stores no state outside the boundary, even one that violates an invariant.
       for (const [witness, { kind }] of p.properties) {
         if (kind !== 'sometimes') continue
+        const alone = program(model, { properties: [witness] })
+        const reference = exploreInside(alone)
         const result = check(model, { ...wholeSpace, witness })
-        expect(result.properties[witness]).toMatchObject(verdictsOf(p, reference)[witness] as object)
+        expect(result.properties[witness]).toMatchObject(verdictsOf(alone, reference)[witness] as object)
         expect(result.distinct <= reference.distinct && (witness in reference.found || result.distinct === reference.distinct)).toBe(true)
         expectReplays(p, result)
       }
