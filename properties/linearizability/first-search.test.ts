@@ -168,8 +168,10 @@ describe('the explanation of a violation', () => {
   it('has the failing operation, and a prefix that brute force refutes', () => {
     // The reads of another key make the history too long to be minimized by default.
     const others = parseRounds(...padding).map((operation) => ({ ...operation, key: 'other' }))
+    // Few random histories have a stale result, and those of some seeds have none.
+    const stale = parseRounds('write 1', 'add 5', 'add 1', 'read = 1')
     let explained = 0
-    for (const operations of sampleCellHistories()) {
+    for (const operations of [stale, ...sampleCellHistories()]) {
       const { decision } = verifyOperations([...operations, ...others], cell)
       if (decision.verdict !== 'violated') continue
       const last = operations.find((operation) => operation.return + 1 === decision.prefix) as Operation
