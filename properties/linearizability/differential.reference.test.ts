@@ -47,7 +47,10 @@ describe.each(named)('the linearizability searches on a %s', (_, object) => {
             else expectMinimal(operations, decision.isMinimal ? decision.core : [failing], failing, object, initial)
           }
         }
-        expect(streamed(operations, object, initial)).toBe(expected)
+        // A stream reads events, and so omits the misses of a cache, which reveal nothing.
+        const isMiss = ({ f, output }: Operation): boolean => spec.allowsMisses === true && spec.observers.has(f) && output === null
+        const isTested = operations.some((operation) => operation.completion !== 'info' && !isMiss(operation))
+        expect(streamed(operations, object, initial)).toBe(isTested ? found : 'unknown')
         expect(byDepthFirst(operations, object, initial)).toBe(found)
       }),
       withExamples(
