@@ -213,7 +213,7 @@ describe('the source and documentation', () => {
       /^(runtime|races|cluster|maelstrom|histories\/recording)\/|^checker\/language\/calls\/mistakes/,
       // These systems under test read the virtual clock.
       /^traces\/systems\/(testing\/|.*\.test\.ts$)/,
-      /^(traces\/fuzz\/virtual-time|traces\/steering\/(protocol-replay\.slow|server-requests\.servers)|api\/clusters\/time-and-crashes)\.test\.ts$/,
+      /^(traces\/fuzz\/(virtual-time|prevention)|traces\/steering\/(protocol-replay\.slow|server-requests\.servers)|api\/clusters\/time-and-crashes)\.test\.ts$/,
       // These compare with the timestamps of files.
       /^cli\/(watch\/watch|checkpoint\/directory-lock\.test)\.ts$/,
       // These wait for another thread, or for code that never reads a clock.

@@ -1,4 +1,4 @@
-/** Notices the statements that read SQLite's clock, which virtual time does not move. PGlite reads `Date.now()`, and needs no such care. */
+/** Notices the statements that read SQLite's clock, which virtual time does not move. PGlite reads the virtual date, and needs no such care. */
 import type { AdapterEnvironment, AdapterSession } from '../../races/adapters/adapter.ts'
 import { ChangedTables, type SyncSqliteConnection } from '../../races/adapters/sqlite/changed-tables.ts'
 import { SqliteClock } from '../../races/adapters/sqlite/sqlite-clock.ts'

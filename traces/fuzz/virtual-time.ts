@@ -106,7 +106,7 @@ export class VirtualTime {
     const remedy = "Shorten the waits in this test, pass the application's date to the statement, or set realTime: true in the adapter."
     return compares
       ? { gap: createGap('real-clock', { cause, remedy }) }
-      : { warning: `${cause} If the code compares that reading with Date.now(), set realTime: true in the adapter.` }
+      : { warning: `${cause} If the code compares that reading with its own date, set realTime: true in the adapter.` }
   }
 
   /**
