@@ -64,6 +64,7 @@ export {
   type SymmetrySpec,
   isUserError,
   UserError,
+  type Gap,
   check,
   explore,
   type PropertyKind,

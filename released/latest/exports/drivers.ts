@@ -58,6 +58,7 @@ export {
   type ValidateOptions,
   type Validation,
   validate,
+  type LogViolation,
   type DriverExplorerOptions,
   exploreDriver,
   checkDriver,
