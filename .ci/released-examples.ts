@@ -10,7 +10,7 @@ import { thrownText } from '../core/errors.ts'
 import { startTestPostgres } from '../races/testing/postgres.ts'
 import { root, run, work } from './tarball-projects.ts'
 
-const releaseCommit = '9bf6518'
+const releaseCommit = '1ead7ad'
 const vitestOptions = ['--testTimeout=600000', '--hookTimeout=600000']
 const selected = process.argv.slice(2)
 
