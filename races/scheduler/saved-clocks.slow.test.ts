@@ -1,18 +1,8 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it } from 'vitest'
 import { checkRaces } from '../../api/races.ts'
+import { loadSavedClock } from '../testing/saved-clock.ts'
 
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
-
-/** Returns the function `read` of a module that has saved a clock. It lies outside this package, whose own readings are ignored. */
-async function loadClock(saved: string): Promise<() => number> {
-  const folder = mkdtempSync(join(tmpdir(), 'counterpoint-clock-'))
-  onTestFinished(() => rmSync(folder, { recursive: true }))
-  writeFileSync(join(folder, 'clock.mjs'), `const defaults = { now: ${saved} }; export const read = () => Number(defaults.now())`)
-  return (await import(join(folder, 'clock.mjs'))).read
-}
 
 function measureSleep(read: () => number, ms: number, check: (elapsedMs: number) => boolean) {
   const measure = async () => {
@@ -26,21 +16,21 @@ function measureSleep(read: () => number, ms: number, check: (elapsedMs: number)
 it.each(['Date.now', 'performance.now.bind(performance)', 'process.hrtime.bigint'])(
   'has a gap if a saved %s is read after a long sleep',
   async (saved) => {
-    await expect(measureSleep(await loadClock(saved), 3_600_000, () => true)).rejects.toThrow(
+    await expect(measureSleep(await loadSavedClock(saved), 3_600_000, () => true)).rejects.toThrow(
       /gap real-clock.*clock\.mjs:1 reads the real time/s,
     )
   },
 )
 
 it('names a saved clock in the failure that it causes', async () => {
-  const search = measureSleep(await loadClock('Date.now'), 3_600_000, (elapsedMs) => elapsedMs >= 3_600_000)
+  const search = measureSleep(await loadSavedClock('Date.now'), 3_600_000, (elapsedMs) => elapsedMs >= 3_600_000)
   await expect(search).rejects.toThrow(/note: .*saved before the search/)
 })
 
 it('lets a short sleep pass on a saved clock', async () => {
-  expect((await measureSleep(await loadClock('Date.now'), 30, (elapsedMs) => elapsedMs >= 30)).gaps).toEqual([])
+  expect((await measureSleep(await loadSavedClock('Date.now'), 30, (elapsedMs) => elapsedMs >= 30)).gaps).toEqual([])
 })
 
 it('has no gap if the clock is looked up on each use', async () => {
-  expect((await measureSleep(await loadClock('() => Date.now()'), 3_600_000, (elapsedMs) => elapsedMs >= 3_600_000)).gaps).toEqual([])
+  expect((await measureSleep(await loadSavedClock('() => Date.now()'), 3_600_000, (elapsedMs) => elapsedMs >= 3_600_000)).gaps).toEqual([])
 })

@@ -33,7 +33,7 @@ export function watchSavedClocks(patches: Patches): void {
   })
 }
 
-/** Call it before each step of a run of `checkRaces` whose virtual time has advanced. */
+/** Call it before each step of a run whose virtual time has advanced. */
 export function noteSkippedTime(run: Run): void {
   if (watch === undefined || watch.hasReading || watch.runs.size > maxWatchedRuns) return
   if (watch.runs.size === 0) watch.stop = watchCalls(realClocks, noteReading)
@@ -47,7 +47,8 @@ function noteReading(): void {
   const caller = listCallSites(noteReading, 3)[2]?.getFileName() ?? ''
   if (!isUserFile(caller) || caller === listCallSites(listCallSites, 1)[0]?.getFileName()) return
   if (watch !== undefined) watch.hasReading = true
-  if (run.nowMs <= maxLeadMs) run.callClock.catchUpNow()
+  if (run.settings.onSavedClock !== undefined) run.settings.onSavedClock(locateCaller())
+  else if (run.nowMs <= maxLeadMs) run.callClock.catchUpNow()
   else {
     const gap = createGap('real-clock', {
       cause: `Virtual time has passed, but ${locateCaller()} reads the real time through a function that was saved before the search.`,

@@ -40,7 +40,6 @@ export class CallAdapter implements InexactAdapter {
   readonly #time: VirtualTime
   readonly #requests: PendingRequests = new PendingRequests()
   readonly #gaps: Gap[] = []
-  readonly #warnings: string[] = []
   /** The operation of the latest step. */
   #operation = ''
   /** The running system, wrapped in an object because `start` may return any value, including null. */
@@ -93,16 +92,11 @@ export class CallAdapter implements InexactAdapter {
   reviewClock(hasFailed: boolean): ClockReview {
     const review = this.#time.reviewClock(hasFailed)
     if (review.gap !== undefined) this.#gaps.push(review.gap)
-    if (review.warning !== undefined) this.#warnings[0] ??= review.warning
     return review
   }
 
   listGaps(): readonly Gap[] {
     return this.#gaps
-  }
-
-  listWarnings(): readonly string[] {
-    return this.#warnings
   }
 
   /** Stops the system and starts a new one. */

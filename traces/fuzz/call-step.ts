@@ -50,7 +50,6 @@ export interface ClockReview {
   readonly mustRepeat?: true
   /** The reason why neither a pass nor a failure of the run can be trusted. */
   readonly gap?: Gap
-  readonly warning?: string
 }
 
 export function isCallStep(planned: PlannedStep | undefined): planned is CallStep {

@@ -75,6 +75,11 @@ describe.skipIf(sqlite3 === undefined)(`a lease that expires by SQLite's clock${
     expect((await replayOnTarget(model, trace, target)).verdict).toBe('reproduced')
   })
 
+  it('is a gap if it is long, and the code compares the times itself', async () => {
+    const { verdict, gaps } = await fuzz(model, createTarget('libsql', hourMs, 2 * hourMs, compareInCode), { runs: 2 })
+    expect([verdict, gaps.map(({ name }) => name)]).toEqual(['inconclusive', expect.arrayContaining(['real-clock'])])
+  })
+
   it.each(Object.keys(clients))('is a gap on %s if it is long, and a violation only if that is accepted', async (client) => {
     const target = createTarget(client, hourMs, 2 * hourMs)
     const open = { verdict: 'inconclusive', gaps: expect.arrayContaining([expect.objectContaining({ name: 'real-clock' })]) }

@@ -1,4 +1,5 @@
 /** Notices the statements that read SQLite's clock, which virtual time does not move. PGlite reads the virtual date, and needs no such care. */
+import { clip } from '../../core/text/text.ts'
 import type { AdapterEnvironment, AdapterSession } from '../../races/adapters/adapter.ts'
 import { ChangedTables, type SyncSqliteConnection } from '../../races/adapters/sqlite/changed-tables.ts'
 import { SqliteClock } from '../../races/adapters/sqlite/sqlite-clock.ts'
@@ -7,9 +8,10 @@ import { currentCall } from '../../races/scheduler/context.ts'
 import type { Run } from '../../races/scheduler/run.ts'
 import type { AnyFunction } from '../../runtime/patches.ts'
 
-/** A statement that reads the clock, and whether it compares with the reading. */
+/** A reading of a real clock, and whether the code may depend on it even if the run passes. */
 export interface ClockReading {
-  readonly sql: string
+  /** A clause that says what reads the clock. */
+  readonly cause: string
   readonly compares: boolean
 }
 
@@ -20,7 +22,11 @@ export function watchSqliteClock(environment: AdapterEnvironment, onReading: (re
   const clock = new (class extends SqliteClock {
     override checkSync(run: Run, connection: SyncSqliteConnection | undefined, sql: string): void {
       const uses = run.nowMs > 0 ? this.inspectSync(run, connection, sql) : undefined
-      if (uses?.reads) onReading({ sql, compares: uses.compares })
+      if (!uses?.reads) return
+      onReading({
+        cause: `this statement reads SQLite's real clock: ${clip(sql.replace(/\s+/g, ' ').trim(), 120)}`,
+        compares: uses.compares,
+      })
     }
   })()
   const watch = (original: AnyFunction): AnyFunction =>

@@ -8,6 +8,7 @@ import Database from 'libsql'
 import { afterEach, expect, it, vi } from 'vitest'
 import { defineModel, type Model } from '../../checker/index.ts'
 import { clock } from '../../core/clock.ts'
+import { loadSavedClock } from '../../races/testing/saved-clock.ts'
 import { type FuzzResult, fuzz } from './fuzz.ts'
 import { type ImplementationSpec, implementation } from './implementation.ts'
 
@@ -70,6 +71,20 @@ it('advances the date with the timers', async () => {
     system.ticks += (Date.now() - startMs) / 60_000
   }
   expect((await fuzzTicker({ actions: { wait } })).verdict).toBe('conforms')
+})
+
+it.each([
+  [20, 'conforms', []],
+  [hourMs, 'inconclusive', [expect.stringMatching(/clock\.mjs:1 reads the real time/)]],
+])('does not blame code that measures a sleep of %d ms with a saved clock function', { tags: 'slow' }, async (ms, verdict, causes) => {
+  const read = await loadSavedClock('Date.now')
+  const wait = async (system: Ticker): Promise<void> => {
+    const startMs = read()
+    await sleep(ms)
+    if (read() - startMs >= ms / 2) system.ticks++
+  }
+  const result = await fuzzTicker({ start: () => startTicker(100 * hourMs), actions: { wait } })
+  expect([result.verdict, result.gaps.flatMap(({ name, cause }) => (name === 'real-clock' ? cause : []))]).toEqual([verdict, causes])
 })
 
 it('reports an exception in a timer as the outcome of the step that waited', async () => {

@@ -2,8 +2,8 @@
  * Runs the calls of an in-process implementation in virtual time, which passes only while a call waits for a timer.
  *
  * Servers, files and other processes have real clocks, which virtual time must not outrun. The first sign of real I/O therefore ends
- * virtual time for good, and so does a call that no timer can finish. SQLite in memory has a real clock too, but little code depends on it,
- * so only the runs that may have done so are repeated in real time.
+ * virtual time for good, and so does a call that no timer can finish. SQLite in memory and a saved `Date.now` are real clocks too, but
+ * little code depends on them, so only the runs that may have done so are repeated in real time.
  */
 import childProcess from 'node:child_process'
 import fs from 'node:fs'
@@ -11,7 +11,6 @@ import { syncBuiltinESMExports } from 'node:module'
 import { Server, Socket } from 'node:net'
 import { createGap } from '../../core/gaps.ts'
 import { type OpenScope, openScope } from '../../core/open-scope.ts'
-import { clip } from '../../core/text/text.ts'
 import { startRealTimer } from '../../core/timers.ts'
 import { AdapterSet } from '../../races/adapters/adapter-set.ts'
 import { currentContext } from '../../races/scheduler/context.ts'
@@ -91,22 +90,23 @@ export class VirtualTime {
   }
 
   /**
-   * Decides whether SQLite's clock may have misled the run of the current instance. A reading that SQL does not compare, such as the default
+   * Decides whether a real clock may have misled the run of the current instance. A reading that SQL does not compare, such as the default
    * of a column, is usually harmless, and so matters only if the run has failed.
    */
   reviewClock(hasFailed: boolean): ClockReview {
     this.#hasRealFailure ||= hasFailed && this.#repetition === 'current'
-    const { sql, compares } = this.#reading ?? {}
-    if (sql === undefined || !(compares || (hasFailed && !this.#hasRealFailure))) return {}
+    const { cause, compares } = this.#reading ?? {}
+    if (cause === undefined || !(compares || (hasFailed && !this.#hasRealFailure))) return {}
     if (this.#longestWaitMs <= maxRealWaitMs) {
       this.#repetition = 'next'
       return { mustRepeat: true }
     }
-    const cause = `A call has skipped more than ${maxRealWaitMs / 1000} s of virtual time, but this statement reads SQLite's real clock: ${clip(sql.replace(/\s+/g, ' ').trim(), 120)}.`
-    const remedy = "Shorten the waits in this test, pass the application's date to the statement, or set realTime: true in the adapter."
-    return compares
-      ? { gap: createGap('real-clock', { cause, remedy }) }
-      : { warning: `${cause} If the code compares that reading with its own date, set realTime: true in the adapter.` }
+    return {
+      gap: createGap('real-clock', {
+        cause: `A call has skipped more than ${maxRealWaitMs / 1000} s of virtual time, but ${cause}.`,
+        remedy: 'Shorten the waits in this test, take all times from Date.now() itself, or set realTime: true in the adapter.',
+      }),
+    }
   }
 
   /**
@@ -147,14 +147,17 @@ export class VirtualTime {
     this.#runtime ??= await openScope((body) => withSchedulerRuntime(() => withUnreportedIoWatched(body), true))
     if (this.#sqlite === undefined) {
       this.#sqlite = new AdapterSet([])
-      const note = (reading: ClockReading): void => {
-        if (!this.#reading?.compares) this.#reading = reading
-      }
-      this.#sqlite.open([(environment) => watchSqliteClock(environment, note)], 0)
+      this.#sqlite.open([(environment) => watchSqliteClock(environment, this.#noteReading)], 0)
     }
-    this.#run = new SteppedRun({ io: {} })
+    const onSavedClock = (location: string): void =>
+      this.#noteReading({ cause: `${location} reads the real time through a function that was saved before the check`, compares: true })
+    this.#run = new SteppedRun({ io: {}, onSavedClock })
     await this.#run.begin()
     return this.#run
+  }
+
+  readonly #noteReading = (reading: ClockReading): void => {
+    if (!this.#reading?.compares) this.#reading = reading
   }
 
   async #removePatches(): Promise<void> {

@@ -1,0 +1,13 @@
+/** A module that saves a clock function as it loads, for the tests of the searches that must notice it. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { onTestFinished } from 'vitest'
+
+/** Returns the function `read` of a module that has saved a clock. It lies outside this package, whose own readings are ignored. */
+export async function loadSavedClock(saved: string): Promise<() => number> {
+  const folder = mkdtempSync(join(tmpdir(), 'counterpoint-clock-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  writeFileSync(join(folder, 'clock.mjs'), `const defaults = { now: ${saved} }; export const read = () => Number(defaults.now())`)
+  return (await import(join(folder, 'clock.mjs'))).read
+}
