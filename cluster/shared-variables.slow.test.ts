@@ -93,3 +93,11 @@ it('passes if the nodes record into a variable that a property reaches', async (
   )
   await checkBriefly(options)
 })
+
+it('has a gap if a node reads a clock function that its module has saved', async () => {
+  const withClock = (now: string) => `const now = ${now}
+    export const start = ({ disk }) => ({ put: (key, value) => void (now() > 0 && disk.set(key, value)), get: (key) => disk.get(key) })`
+  const check = async (now: string) => checkBriefly({ ...(await load(withClock(now))), consistency, nodes: 1 })
+  await expect(check('Date.now')).rejects.toThrow(/gap real-clock.*service\.mjs:2 reads the real time/s)
+  expect((await check('() => Date.now()')).gaps).toEqual([])
+})

@@ -24,7 +24,7 @@ it.each(['Date.now', 'performance.now.bind(performance)', 'process.hrtime.bigint
 
 it('names a saved clock in the failure that it causes', async () => {
   const search = measureSleep(await loadSavedClock('Date.now'), 3_600_000, (elapsedMs) => elapsedMs >= 3_600_000)
-  await expect(search).rejects.toThrow(/note: .*saved before the search/)
+  await expect(search).rejects.toThrow(/note: .*saved before the check/)
 })
 
 it('lets a short sleep pass on a saved clock', async () => {

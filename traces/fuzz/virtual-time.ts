@@ -149,9 +149,7 @@ export class VirtualTime {
       this.#sqlite = new AdapterSet([])
       this.#sqlite.open([(environment) => watchSqliteClock(environment, this.#noteReading)], 0)
     }
-    const onSavedClock = (location: string): void =>
-      this.#noteReading({ cause: `${location} reads the real time through a function that was saved before the check`, compares: true })
-    this.#run = new SteppedRun({ io: {}, onSavedClock })
+    this.#run = new SteppedRun({ io: {}, onSavedClock: (cause) => this.#noteReading({ cause, compares: true }) })
     await this.#run.begin()
     return this.#run
   }
