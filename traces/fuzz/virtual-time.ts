@@ -104,7 +104,7 @@ export class VirtualTime {
     return {
       gap: createGap('real-clock', {
         cause: `A call has skipped more than ${maxRealWaitMs / 1000} s of virtual time, but ${cause}.`,
-        remedy: 'Shorten the waits in this test, take all times from Date.now() itself, or set realTime: true in the adapter.',
+        remedy: 'Shorten the waits in this test, take all times from the global Date on each use, or set realTime: true in the adapter.',
       }),
     }
   }
