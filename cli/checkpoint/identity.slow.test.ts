@@ -27,7 +27,8 @@ it.each(recorded)('continues a checkpoint of $name from $release, unless the mod
   const remedy = isListed
     ? `remove '${key}' from deliberateChanges, since its checkpoints continue`
     : `the slots, actions, properties or released instances of ${name} have changed, so its checkpoints restart. If that is intended, add '${key}' to deliberateChanges in this file, and say so in the changelog`
-  const constants = formerDefaultConstants.get(name) ?? {}
+  // A release records the digests of its own defaults, which changed in 0.7.0.
+  const constants = (/^0\.[0-6]\./.test(release) && formerDefaultConstants.get(name)) || {}
   expect(isSameDefinition(program(model, { constants }), digest), remedy).toBe(!isListed)
 })
 
