@@ -22,6 +22,12 @@ it.each(['Date.now', 'performance.now.bind(performance)', 'process.hrtime.bigint
   },
 )
 
+it('has a gap if a library has saved the clock, unless it only logs the time', async () => {
+  const search = async (library: string) => measureSleep(await loadSavedClock('Date.now', library), 3_600_000, () => true)
+  await expect(search('leases')).rejects.toThrow(/gap real-clock.*the package leases reads the real time/s)
+  expect((await search('pino')).gaps).toEqual([])
+})
+
 it('names a saved clock in the failure that it causes', async () => {
   const search = measureSleep(await loadSavedClock('Date.now'), 3_600_000, (elapsedMs) => elapsedMs >= 3_600_000)
   await expect(search).rejects.toThrow(/note: .*saved before the check/)
