@@ -1,4 +1,5 @@
 /** Notices the real clock functions that an application has saved before a check, as in `const now = Date.now`. No patch reaches them. */
+import { isUserFile } from '../core/package-folders.ts'
 import { findPackageName, isForeignFile, listCallSites, locateCaller } from './caller-files.ts'
 import { realDateNow } from './real-time.ts'
 import { watchCalls } from './watch-calls.ts'
@@ -24,7 +25,7 @@ export function watchRealClocks<Reader>(
     const caller = listCallSites(observe, 3)[2]?.getFileName() ?? ''
     if (!isForeignFile(caller) || caller === listCallSites(listCallSites, 1)[0]?.getFileName()) return
     const library = findPackageName(caller)
-    if (library !== undefined && harmlessPackages.test(library)) return
+    if (library === undefined ? !isUserFile(caller) : harmlessPackages.test(library)) return
     const source = library === undefined ? locateCaller() : `the package ${library}`
     onReading(reader, `${source} reads the real time through a function that was saved before the check`)
   })
