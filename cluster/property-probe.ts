@@ -42,8 +42,11 @@ export class PropertyProbe {
   readonly #views: WeakMap<object, Map<string, unknown>> = new WeakMap()
   /** The version of each store when each property first queried it. */
   readonly #versions: WeakMap<object, Map<string, unknown>> = new WeakMap()
+  readonly #isEndless: boolean
 
-  constructor(properties: Readonly<Record<string, unknown>>) {
+  /** @param isEndless whether it keeps watching a property that is exercised, for `agreesWith` */
+  constructor(properties: Readonly<Record<string, unknown>>, isEndless = false) {
+    this.#isEndless = isEndless
     this.#unexercised = new Map(Object.keys(properties).map((name) => [name, new Map()]))
     const createReads = (source: string): FieldReads => ({
       words: new Set(source.match(/[\w$]+/g)),
@@ -59,12 +62,19 @@ export class PropertyProbe {
     return this.listUntested().length > 0 || this.listGaps().length > 0
   }
 
+  /** Returns whether the expressions that two endless probes have both seen began with the same values. */
+  agreesWith(other: PropertyProbe): boolean {
+    return [...this.#unexercised].every(([property, values]) =>
+      [...values].every(([path, text]) => (other.#unexercised.get(property)?.get(path) ?? text) === text),
+    )
+  }
+
   isWatching(property: string): boolean {
     return this.#unexercised.has(property) || this.#listMissing(property).length > 0
   }
 
   markExercised(property: string): void {
-    this.#unexercised.delete(property)
+    if (!this.#isEndless) this.#unexercised.delete(property)
   }
 
   /** Calls a property's function, and attributes to it the stores that are queried until it returns. */
@@ -140,7 +150,7 @@ export class PropertyProbe {
 
   #observe(property: string, path: string, value: unknown): void {
     const values = this.#unexercised.get(property)
-    if (values === undefined) return
+    if (values === undefined || (this.#isEndless && values.has(path))) return
     const text = JSON.stringify(snapshotValue(value, 4))
     if ((values.get(path) ?? text) === text) values.set(path, text)
     else this.markExercised(property)

@@ -8,10 +8,28 @@ const mapCalls = `const key = (unique) => 'k' + (unique % 2)
   export const calls = { put: { key, run: (node, value, name) => node.put(name, value) }, get: { key, run: (node, _, name) => node.get(name) } }`
 const ofMap = `${mapCalls}; export const start = (context) => service.start(context), beforeRun = () => service.reset?.()`
 
+const libraries = {
+  'node_modules/stores/index.mjs': `export class Cache {
+      #rows = new Map()
+      get(key) { return this.#rows.get(key) }
+      set(key, value) { this.#rows.set(key, value) }
+      keys() { return [...this.#rows.keys()] }
+      clear() { this.#rows.clear() }
+    }
+    export function createStore() {
+      let rows = {}
+      return { get: (key) => rows[key], set(key, value) { rows = { ...rows, [key]: value } }, clear() { rows = {} } }
+    }
+    export class Ids { #last = 0; next() { return ++this.#last } }`,
+}
+const importStores = "import { Cache, createStore, Ids } from 'stores/index.mjs';"
+
 /** Returns the options that a test exports. It lies outside this package, whose own functions are never examined. */
 async function load(service: string, test = ofMap, name = 'service.mjs') {
   return {
-    ...(await import(createProject({ [name]: service, 'check.mjs': `import * as service from './${name}'; ${test}` })('check.mjs'))),
+    ...(await import(
+      createProject({ ...libraries, [name]: service, 'check.mjs': `import * as service from './${name}'; ${test}` })('check.mjs')
+    )),
   }
 }
 
@@ -92,6 +110,48 @@ it('passes if the nodes record into a variable that a property reaches', async (
     export const always = { recorded: (_, history) => history.every(({ type, process }) => type !== 'ok' || service.list().includes(process)) }`,
   )
   await checkBriefly(options)
+})
+
+it.each([
+  ['an instance', 'new Cache()'],
+  ['a closure', 'createStore()'],
+  ['a large table', 'new Map(Array.from({ length: 6000 }, (_, i) => [i, i]))'],
+])('has a gap if nodes share %s that cannot be isolated', async (_, store) => {
+  const options = { ...(await load(importStores + withMap.replace('new Map()', store))), consistency }
+  await expect(checkBriefly(options)).rejects.toThrow(/gap shared-state.*probably in store\./s)
+})
+
+it("has a gap if only a property reads a library's object that is never reset", async () => {
+  const options = await load(
+    `${importStores} const items = new Cache()
+    export const start = () => ({ add: (item) => void items.set(item, true), items: () => items.keys() })`,
+    `export const { start } = service, calls = { add: (node, item) => node.add(item) }
+    export const eventually = {
+      complete: (nodes, history) => history.every(({ type, process }) => type !== 'ok' || nodes.every((node) => node.items().includes(process))),
+    }`,
+  )
+  await expect(checkBriefly(options)).rejects.toThrow('probably in items.')
+})
+
+const withCache = `${importStores} const paths = new Cache(), ids = new Ids()
+  export const reset = () => paths.clear()
+  const locate = (key) => (paths.set(key, paths.get(key) ?? '/' + key), paths.get(key))
+  export const start = ({ disk }, db = disk) => ({
+    put(key, value) { db.set(locate(key), value); if (globalThis.usesIds) disk.set('id', ids.next()) },
+    get: (key) => db.get(locate(key)),
+  })`
+
+it.each([
+  ['a cache', withCache, ofMap],
+  ['a counter', withCache.replace('globalThis.usesIds', 'true'), ofMap],
+  ...['new Map()', 'new Cache()'].map((db) => [
+    `a cache, beside the test's ${db}`,
+    withCache,
+    `${importStores} ${mapCalls}; let db = ${db}
+    export const start = (context) => service.start(context, db), beforeRun = () => { service.reset(); db = ${db} }`,
+  ]),
+])("passes if a library's object is only %s", async (_, service, test) => {
+  expect((await checkBriefly({ ...(await load(service, test)), consistency, nodes: 1 })).gaps).toEqual([])
 })
 
 it('has a gap if a node reads a clock function that its module has saved', async () => {

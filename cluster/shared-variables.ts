@@ -9,9 +9,10 @@
 
 import { type Accessor, type Closure, ClosureInspector } from '../core/closures.ts'
 import { createGap, type Gap } from '../core/gaps.ts'
-import { type OuterVariable, OuterVariables, type SavedValue, type Values } from '../core/outer-variables.ts'
+import { type OpaqueVariable, type OuterVariable, OuterVariables, type SavedValue, type Values } from '../core/outer-variables.ts'
 import type { Patches } from '../runtime/patches.ts'
 import type { Incarnation } from './engine/simulator.ts'
+import type { HiddenState } from './hidden-state.ts'
 import type { AnyClusterOptions } from './options.ts'
 
 /** Gives the variables the values of a node. It is called before any code of that node runs. */
@@ -34,6 +35,10 @@ export class SharedVariables {
   /** The other variables, as long as they have not been seen to change. */
   readonly #unchanged: Set<OuterVariable>
   readonly #changed: OuterVariable[] = []
+  /** The variables that cannot be isolated, and are not shared on purpose. */
+  readonly #opaque: readonly OpaqueVariable[]
+  /** The functions of the test. */
+  readonly #roots: readonly unknown[]
 
   /** Saves the variables that the nodes reach. Returns `undefined` for other nodes than objects, and on a runtime without an inspector. */
   static watch(options: AnyClusterOptions, patches: Patches): SharedVariables | undefined {
@@ -43,19 +48,45 @@ export class SharedVariables {
     return new SharedVariables(options, inspector)
   }
 
-  private constructor({ start, calls = {}, always, eventually }: AnyClusterOptions, inspector: ClosureInspector) {
+  private constructor({ start, calls = {}, always, eventually, beforeRun }: AnyClusterOptions, inspector: ClosureInspector) {
     const callers = Object.values(calls).map((call) => (typeof call === 'function' ? call : call.run))
     const properties = Object.values({ ...always, ...eventually })
     this.#inspector = inspector
     this.#testUrls = new Set([...callers, ...properties].map((f) => inspector.findScriptUrl(f)).filter(Boolean))
     this.#variables = new OuterVariables(inspector, [...callers, start])
-    const observed = new OuterVariables(inspector, properties).all
-    const isIntended = ({ name, holder, initial: { value } }: OuterVariable): boolean =>
+    this.#roots = [...callers, start, ...properties, beforeRun]
+    const observed = new OuterVariables(inspector, properties)
+    const isIntended = ({ name, holder }: OuterVariable | OpaqueVariable, value: unknown): boolean =>
       /mock|fake|stub/i.test(name) ||
-      observed.some((other) => other.name === name && other.initial.value === value) ||
+      observed.all.some((other) => other.name === name && other.initial.value === value) ||
+      observed.opaque.some((other) => other.value === value) ||
       this.#isTestCode(typeof value === 'function' ? (value as Closure) : holder)
-    this.#intended = [...observed, ...this.#variables.all.filter(isIntended)]
+    this.#intended = [...observed.all, ...this.#variables.all.filter((variable) => isIntended(variable, variable.initial.value))]
     this.#unchanged = new Set(this.#variables.all.filter((variable) => !this.#intended.includes(variable)))
+    const { opaque } = this.#variables
+    const standIns = opaque.filter((variable) => isIntended(variable, variable.value))
+    this.#opaque = opaque.filter(({ value }) => !standIns.some((other) => other.value === value))
+  }
+
+  /** Returns `undefined` if every variable can be isolated. */
+  openHiddenState({ beforeRun }: AnyClusterOptions): HiddenState | undefined {
+    if (this.#opaque.length === 0) return undefined
+    const reset = new OuterVariables(this.#inspector, [beforeRun]).opaque
+    const others = new OuterVariables(this.#inspector, this.#roots)
+    const [accessors, stop] = this.#inspector.collectAccessors(others.all.filter(({ isAssigned }) => isAssigned))
+    const saveOthers = (): (() => void) => {
+      const values = others.save()
+      return () => {
+        for (const [variable, saved] of values) others.restore(saved, accessors.get(variable))
+      }
+    }
+    const isSuspect = ({ value }: OpaqueVariable): boolean => this.#opaque.some((other) => other.value === value)
+    return {
+      names: [...new Set(this.#opaque.map(({ name }) => name))],
+      needsBeforeRun: reset.length === 0 || !reset.every(isSuspect),
+      saveOthers,
+      close: stop,
+    }
   }
 
   /** Records the variables that have changed. Call it after some of the runs, since another may end with the initial values. */

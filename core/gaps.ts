@@ -289,6 +289,11 @@ const kinds = {
     when: 'the nodes of `start` share a variable of their modules, and a property is violated if each node has its own',
     remedy: 'Create that state in start, or run the nodes as programs. Accept this gap if the variable stands in for a server.',
   },
+  'shared-state': {
+    of: 'Clusters',
+    when: "the nodes of `start` behave differently after an earlier run, because of state in a library's object or, on Bun and Deno, in any variable",
+    remedy: 'Create that state in start, or run the nodes as programs on Node. Accept this gap if the state stands in for a server.',
+  },
   'unsynced-commits': {
     of: 'Clusters',
     when: '`loseUnsyncedWrites` is set, and a program commits to SQLite without a sync, which the simulation never undoes',

@@ -15,12 +15,21 @@ export interface OuterVariable {
   readonly initial: SavedValue
 }
 
+/** A variable with state that cannot be saved, because it reaches an object of a library or is too large. */
+export interface OpaqueVariable {
+  readonly name: string
+  readonly holder: Closure
+  readonly value: unknown
+}
+
 /** A value, with the contents of every object that it reaches. */
 export interface SavedValue {
   readonly value: unknown
   readonly contents: ReadonlyMap<object, Contents>
   /** The number of members in `contents`. */
   readonly size: number
+  /** Whether the value also reaches an object of a library, which `contents` lacks. */
+  readonly isPartial: boolean
 }
 
 /** The values of some variables at one time, without those that were too large. */
@@ -49,6 +58,7 @@ const assignments =
 
 export class OuterVariables {
   readonly all: readonly OuterVariable[]
+  readonly opaque: readonly OpaqueVariable[]
   readonly #inspector: ClosureInspector
   readonly #ignored: object | undefined
 
@@ -66,6 +76,7 @@ export class OuterVariables {
     this.#inspector = inspector
     const functions = new Set([...roots].filter(isClosure))
     const found: Omit<OuterVariable, 'isAssigned'>[] = []
+    const opaque: OpaqueVariable[] = []
     const saved = new Map<unknown, SavedValue | null>()
     const assigned = new Set<string>()
     for (const holder of functions) {
@@ -78,8 +89,10 @@ export class OuterVariables {
         if (!saved.has(value)) saved.set(value, this.#save(value, sizeMax, functions))
         const initial = saved.get(value)
         if (initial) found.push({ name, holder, initial })
+        if (initial?.isPartial !== false) opaque.push({ name, holder, value })
       }
     }
+    this.opaque = opaque
     const listed = new Set<SavedValue>()
     this.all = found.flatMap((variable): OuterVariable[] => {
       const isAssigned = assigned.has(variable.name)
@@ -100,9 +113,9 @@ export class OuterVariables {
   }
 
   /** Saves the same objects again, without any that they have come to reach. */
-  update({ value, contents, size }: SavedValue, accessor: Accessor | undefined): SavedValue {
+  update({ value, contents, ...rest }: SavedValue, accessor: Accessor | undefined): SavedValue {
     const current = new Map([...contents].map(([object, saved]) => [object, this.#readAgain(object, saved)]))
-    return { value: accessor === undefined ? value : accessor.get(), contents: current, size }
+    return { value: accessor === undefined ? value : accessor.get(), contents: current, ...rest }
   }
 
   hasChanged(variable: OuterVariable): boolean {
@@ -145,6 +158,10 @@ export class OuterVariables {
     return isUserFile(this.#inspector.findScriptUrl(f))
   }
 
+  #isLibraryCode(value: unknown): boolean {
+    return isClosure(value) && /[\\/]node_modules[\\/]/.test(this.#inspector.findScriptUrl(value))
+  }
+
   /** Lists the variables that a function names. A module stands for the exports that it names, as in the `db_1.rows` of a compiler. */
   #listNamed(holder: Closure, source: string): (readonly [name: string, value: unknown])[] {
     const scopes = this.#inspector.readScopes(holder)
@@ -163,7 +180,7 @@ export class OuterVariables {
    */
   #save(value: unknown, limit: number, functions: Set<Closure>, isExcluded?: (object: object) => boolean): SavedValue | null {
     const contents = new Map<object, Contents>()
-    let size = 0
+    let [size, isPartial] = [0, false]
     const pending = new Set([value])
     for (const object of pending as Set<object>) {
       if (isClosure(object)) functions.add(object)
@@ -171,6 +188,7 @@ export class OuterVariables {
       const owner: unknown = isClosure(object) ? object : Object.getPrototypeOf(object)?.constructor
       const isOwn = isClosure(owner) && this.#isUserCode(owner)
       if (isOwn) for (const method of listMethods(owner)) functions.add(method)
+      isPartial ||= !isClosure(object) && this.#isLibraryCode(owner)
       if (!isOwn && !isBuiltInContainer(object, owner)) continue
       const isPrivate = isOwn && hasPrivateMembers(owner)
       const fields = isPrivate ? this.#inspector.readPrivateFields(object) : null
@@ -179,13 +197,15 @@ export class OuterVariables {
       const own = readContents(object, fields)
       const members = [...[...own.properties, ...(fields ?? [])].map(([, member]) => member), ...own.entries.flat()]
       // A library's factory has made such a record, and keeps the rest of its data in closures.
-      if (!isOwn && own.properties.some(([, member]) => isClosure(member) && !this.#isUserCode(member))) continue
+      const foreign = isOwn ? undefined : own.properties.find(([, member]) => isClosure(member) && !this.#isUserCode(member))
+      isPartial ||= this.#isLibraryCode(foreign?.[1])
+      if (foreign !== undefined) continue
       size += members.length + (isPrivate ? privateFieldsSize : 0)
       if (size > limit) return null
       if (!(isClosure(object) && members.length === 0)) contents.set(object, own)
       for (const member of members) pending.add(member)
     }
-    return { value, contents, size }
+    return { value, contents, size, isPartial }
   }
 }
 

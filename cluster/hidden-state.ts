@@ -1,0 +1,78 @@
+/**
+ * Finds shared state that cannot be isolated: that inside a library's object or a large variable, and any on a runtime without an inspector.
+ *
+ * Such state outlives a run, so a plan is executed three times, the last without `beforeRun`. If `beforeRun` resets the state, only the last
+ * execution differs. If nothing does, only the first differs, since the others find their data in place. The values of a counter or of a
+ * random source, which are harmless, differ in all three.
+ */
+
+import { createGap, type Gap } from '../core/gaps.ts'
+import type { PropertyProbe } from './property-probe.ts'
+
+/** The state that the nodes may share unseen. */
+export interface HiddenState {
+  /** The variables that may hold it. The list is empty if variables cannot be read. */
+  readonly names: readonly string[]
+  /** Whether `beforeRun` precedes every execution, because it does not reach this state, or also resets the stand-in for a server. */
+  readonly needsBeforeRun: boolean
+  /** Saves the variables that can be read, and returns a function that restores them. */
+  saveOthers(): () => void
+  close(): void
+}
+
+/** The state of nodes on a runtime without an inspector. */
+export const unreadableState: HiddenState = { names: [], needsBeforeRun: false, saveOthers: () => () => {}, close: () => {} }
+
+interface Execution {
+  /** The text of what the nodes did in each step. */
+  readonly steps: readonly string[]
+  readonly probe: PropertyProbe
+  readonly events: number
+}
+
+/** Executes the plan with an index, with `prepare` in the place of `beforeRun`. */
+type Executor = (index: number, prepare: () => unknown) => Promise<Execution>
+
+/** The number of plans, and of events, after which no further plan is tried. */
+export const hiddenStateLimits = { plans: 8, events: 5000 } as const
+
+/**
+ * Call it before any other run, which would fill the state that nothing resets.
+ * @param hasPlan returns whether the check's budget allows the plan with an index
+ */
+export async function findHiddenState(
+  state: HiddenState,
+  beforeRun: (() => unknown) | undefined,
+  hasPlan: (index: number) => boolean,
+  execute: Executor,
+): Promise<Gap[]> {
+  const restoreInitial = state.saveOthers()
+  let restoreReset = restoreInitial
+  const reset = async (): Promise<void> => {
+    restoreInitial()
+    await beforeRun?.()
+    restoreReset = state.saveOthers()
+  }
+  try {
+    for (let [index, events] = [0, 0]; index < hiddenStateLimits.plans && events < hiddenStateLimits.events && hasPlan(index); index++) {
+      const [first, second] = [await execute(index, reset), await execute(index, reset)]
+      const third = await execute(index, state.needsBeforeRun ? reset : restoreReset)
+      if (isSame(first, second) !== isSame(second, third)) return [describe(state)]
+      events += first.events + second.events + third.events
+    }
+    return []
+  } finally {
+    restoreInitial()
+    state.close()
+  }
+}
+
+/** The records of a test that were not reset can end a run sooner, so only the steps that both executions have are compared. */
+function isSame(one: Execution, other: Execution): boolean {
+  return one.steps.every((text, i) => text === (other.steps[i] ?? text)) && one.probe.agreesWith(other.probe)
+}
+
+function describe({ names }: HiddenState): Gap {
+  const place = names.length === 0 ? 'in a variable that only Node can name' : `probably in ${names.join(' or ')}`
+  return createGap('shared-state', { cause: `All nodes share state that survives their crashes and affects what they do, ${place}.` })
+}
