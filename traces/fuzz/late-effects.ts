@@ -14,7 +14,7 @@ import { interceptUncaught } from '../../runtime/uncaught.ts'
 import type { RealStep } from '../replay/adapter.ts'
 import type { ReplayedStep } from '../replay/scenario.ts'
 import { deferralMs } from './call-adapter.ts'
-import { assessStep, type InexactAdapter } from './call-step.ts'
+import { assessStep, type CallStep, type InexactAdapter } from './call-step.ts'
 
 /** The times at which the system is observed. They end before 5 s, at which a timer is more often a grace period than a deferred write. */
 const virtualTimesMs = [300, 600, 1200, 2400, 4500]
@@ -28,21 +28,30 @@ export interface AvoidingRun {
   readonly action: string
   /** Whether the system has taken no step since. */
   readonly isCurrent: boolean
-  /** Returns a step that leaves the observation unchanged, for an adapter that observes only in steps. */
-  readonly findProbe: (observed: Json) => RealStep | undefined
+  /** Lists the calls that can follow, for an adapter that observes only in steps. */
+  readonly listSequels: () => readonly CallStep[]
+}
+
+/** A step that is taken only to observe the system. */
+interface Probe {
+  readonly step: RealStep
+  /** Returns whether its value is the usual one. It is absent if the step leaves the observation unchanged. */
+  readonly isUsual?: (observed: Json) => boolean
 }
 
 /** Returns the gap of a run whose effect comes late. The adapter must be reset before its next step. */
-export async function findLateEffects(adapter: InexactAdapter, { steps, action, isCurrent, findProbe }: AvoidingRun): Promise<Gap[]> {
+export async function findLateEffects(adapter: InexactAdapter, run: AvoidingRun): Promise<Gap[]> {
+  const { steps, action, isCurrent } = run
   const last = steps.at(-1)
   if (last?.outcome.kind !== 'ok' || adapter.wait === undefined) return []
   const { planned, outcome } = last
-  const probe = adapter.peek === undefined ? findProbe(outcome.value) : null
+  const probe = adapter.peek === undefined ? chooseProbe(run, planned, outcome.value) : null
   if (probe === undefined) return []
-  const showsEffect = async (): Promise<boolean> => {
-    const later =
-      probe === null ? { ...outcome, value: (await adapter.peek?.(outcome.value)) as Json } : (await adapter.step(probe)).outcome
+  const observe = async (): Promise<ReplayedStep['outcome']> =>
+    probe === null ? { ...outcome, value: (await adapter.peek?.(outcome.value)) as Json } : (await adapter.step(probe.step)).outcome
+  const showsEffect = (later: ReplayedStep['outcome']): boolean => {
     if (later.kind !== 'ok') return false
+    if (probe?.isUsual !== undefined) return !probe.isUsual(later.value)
     if (planned.isDeclined !== undefined) return !planned.isDeclined(later.value)
     return planned.showsBug?.(later.value) ?? assessStep({ ...last, outcome: later }, planned).isAllowed
   }
@@ -61,9 +70,12 @@ export async function findLateEffects(adapter: InexactAdapter, { steps, action, 
     const timesMs = adapter.hasVirtualTime ? virtualTimesMs : realTimesMs
     for (const [i, totalMs] of timesMs.entries()) {
       await adapter.wait(totalMs - (timesMs[i - 1] ?? 0))
-      if (!(await showsEffect())) continue
+      const later = await observe()
+      if (!showsEffect(later)) continue
       const cause = `${planned.text} seemed to avoid the effect that it has in the counterexample, but had it within ${(totalMs + deferralMs) / 1000} s.`
-      return (await repeat(totalMs + deferralMs)) ? [createGap('late-effect', { subject: action, cause })] : []
+      if (!(await repeat(totalMs + deferralMs))) return []
+      // A probe with an effect of its own may have the same unusual value without any wait.
+      return probe?.isUsual === undefined || !sameJson(await observe(), later) ? [createGap('late-effect', { subject: action, cause })] : []
     }
     return []
   } catch (error) {
@@ -72,4 +84,17 @@ export async function findLateEffects(adapter: InexactAdapter, { steps, action, 
   } finally {
     patches.restore()
   }
+}
+
+/** Prefers a step that changes nothing, then any that can follow. Where the model ends, it repeats the last step if that has changed nothing. */
+function chooseProbe({ steps, listSequels }: AvoidingRun, planned: ReplayedStep['planned'], observed: Json): Probe | undefined {
+  if (planned.isDeclined !== undefined) return { step: planned.step }
+  const sequels = listSequels()
+  const idle = sequels.find(({ compare }) => compare?.(observed) === null)
+  if (idle !== undefined) return { step: idle.step }
+  const [next] = sequels
+  if (next !== undefined) return { step: next.step, isUsual: (value) => next.compare?.(value) === null }
+  const before = steps.at(-2)?.outcome
+  if (before?.kind !== 'ok' || !sameJson(before.value, observed)) return undefined
+  return { step: planned.step, isUsual: (value) => sameJson(value, observed) }
 }

@@ -180,6 +180,53 @@ describe('a step that leaves the state unchanged', () => {
     expect((await replayOnImplementation(model, replayed, { driver })).gaps).toMatchObject([{ name: 'late-effect:finish' }])
   })
 
+  describe.each([
+    ['only a step with an effect can follow', true],
+    ['no step can follow', false],
+  ])('where %s', (_, hasSequel) => {
+    const once = defineModel({
+      name: 'job',
+      about: 'A job is cancelled while its only handler runs',
+      bugs: { overwrites: 'The worker marks the job as done, whatever its state' },
+      state: () => ({ job: 'running', wasCancelled: false, hasFinished: false, isArchived: false }),
+      actions: (on, _, bug) => ({
+        cancel: on.action({
+          when: (s) => s.job === 'running',
+          then: (s) => void Object.assign(s, { job: 'cancelled', wasCancelled: true }),
+        }),
+        finish: on.action({
+          when: (s) => !s.hasFinished,
+          then(s) {
+            s.hasFinished = true
+            if (s.job === 'running' || bug('overwrites')) s.job = 'done'
+          },
+        }),
+        archive: on.action({
+          when: (s) => hasSequel && s.hasFinished && !s.isArchived,
+          then: (s) => void Object.assign(s, { isArchived: true }),
+        }),
+      }),
+      properties: (on) => ({ staysCancelled: on.always('a cancelled job stays so', (s) => !s.wasCancelled || s.job === 'cancelled') }),
+    })
+
+    it.each([
+      ["setTimeout(() => own.job = 'done', 250)", 'inconclusive', ['late-effect:finish']],
+      ['{}', 'prevented', []],
+    ])('judges a driver that answers and then runs %s', { tags: 'slow' }, async (late, verdict, gaps) => {
+      const driver = scriptDriver(`({ action }) => {
+        const own = s
+        if (action === 'cancel') s.job = 'cancelled'
+        if (action === 'archive') s.isArchived = true
+        if (action === 'finish' && s.job === 'running') s.job = 'done'
+        else if (action === 'finish') ${late}
+        return { state: { job: s.job, isArchived: s.isArchived } }
+      }`)
+      const found = check(once, { bugs: ['overwrites'] }).violations.find(({ trace }) => trace?.property === 'staysCancelled')
+      const run = await replayOnImplementation(once, found?.trace as TraceDocument, { driver })
+      expect([run.verdict, run.gaps?.map((gap) => gap.name)]).toEqual([verdict, gaps])
+    })
+  })
+
   it.each([
     ['finish', 'prevented', []],
     ['Finish', 'inconclusive', ['always-refused:finish']],
