@@ -3,15 +3,40 @@
 import { runInNewContext } from 'node:vm'
 import { areTimersNative, realTimers, startRealTimer, yieldToEventLoop } from '../core/timers.ts'
 
-/** Returns the real date. A test may have mocked `Date` before this module was loaded, but not that of a new context. */
-export const realDateNow: () => number = /^function now\(\) \{\s*\[native code\]/.test(String(Date.now))
-  ? Date.now
-  : runInNewContext('Date.now')
+/** The runtime's own `Date.now`, unless a test has mocked it before this module was loaded. */
+const nativeDateNow = /^function now\(\) \{\s*\[native code\]/.test(String(Date.now)) ? Date.now : undefined
+const isBun = 'Bun' in globalThis
+/**
+ * Returns the real date. No mock reaches the `Date` of a new context. Bun's `setSystemTime` affects the native function, and optimized code
+ * reads the date of its own context, so the call is made there too.
+ */
+export const realDateNow: () => number = (isBun ? undefined : nativeDateNow) ?? runInNewContext('() => Date.now()')
 const { uptime } = process
+
+/** The date that `lendDate` has set, and the test's mocked date that it has replaced. */
+let lent: { readonly dateMs: number; readonly mockedMs: number | undefined } | undefined
+
+/** On Bun, makes a `Date.now` that was saved before a check return a date, until `returnDate`. Other runtimes can only notice its calls. */
+export function lendDate(dateMs: number): void {
+  if (!isBun) return
+  lent = { dateMs: Math.floor(dateMs), mockedMs: nativeDateNow && findMockedDate(nativeDateNow) }
+  setSystemTime(lent.dateMs)
+}
+
+export function returnDate(): void {
+  if (lent !== undefined) setSystemTime(lent.mockedMs)
+  lent = undefined
+}
+
+function setSystemTime(dateMs: number | undefined): void {
+  const bunTest = process.getBuiltinModule('bun:test') as { setSystemTime(dateMs?: number): void }
+  bunTest.setSystemTime(dateMs)
+}
 
 /** Returns the date that `read` returns, unless that is the real one. */
 export function findMockedDate(read: () => number): number | undefined {
   const [beforeMs, dateMs, afterMs] = [realDateNow(), read(), realDateNow()]
+  if (lent !== undefined && dateMs === lent.dateMs) return lent.mockedMs
   return dateMs < beforeMs || dateMs > afterMs ? dateMs : undefined
 }
 

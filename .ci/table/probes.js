@@ -31,6 +31,7 @@ import { startTestRedis } from '../../races/testing/redis.ts'
 
 const ownFile = fileURLToPath(import.meta.url)
 const work = controlled(async () => {}, 'work')
+const savedNow = Date.now
 const savedPbkdf2 = promisify(crypto.pbkdf2)
 
 /** Returns a probe in which two calls increment a counter, and `wait` between their read and their write unless it is fixed. */
@@ -202,6 +203,47 @@ export async function checkPreparedStatements(name) {
     return { added: 1 }
   }
   return checkRaces({ setup: () => void write.run(0), calls: { ann: increment, bob: increment } })
+}
+
+/** Checks nodes that replicate only through a set that they share. */
+export function checkSharedSet(isReset) {
+  const items = new Set()
+  const isEverywhere = (nodes, item) => nodes.every((node) => node.list().includes(item))
+  return checkCluster({
+    runs: 20,
+    start: () => ({ add: (item) => void items.add(item), list: () => [...items] }),
+    ...(isReset && { beforeRun: () => items.clear() }),
+    calls: { add: (node, item) => node.add(item) },
+    eventually: { complete: (nodes, history) => history.every(({ type, process }) => type !== 'ok' || isEverywhere(nodes, process)) },
+  })
+}
+
+/** Searches for a holder that outlasts its lease, which ends by a saved `Date.now`. */
+export function checkSavedClock() {
+  const hold = async (app) => {
+    await work()
+    while (savedNow() < app.expiresAt) await sleep(40_000)
+    app.expiresAt = savedNow() + 30_000
+    app.most = Math.max(app.most, ++app.inside)
+    await sleep(60_000)
+    app.inside--
+    app.expiresAt = 0
+  }
+  return checkRaces({
+    setup: () => ({ expiresAt: 0, inside: 0, most: 0 }),
+    calls: { ann: hold, bob: hold },
+    check: ({ most }) => most === 1,
+  })
+}
+
+/** Checks a node that fails once a minute has passed by a saved `Date.now`. */
+export function checkSavedNodeClock() {
+  const start = () => {
+    const expiresAt = savedNow() + 60_000
+    return { wait: () => sleep(61_000), isExpired: () => savedNow() > expiresAt }
+  }
+  const always = { fresh: (nodes) => nodes.every((node) => !node.isExpired()) }
+  return checkCluster({ runs: 20, nodes: 1, durationMs: 200_000, start, calls: { wait: (node) => node.wait() }, always })
 }
 
 /** Asserts that a node cannot change a real file through a function that was imported by name. */

@@ -9,6 +9,7 @@ import { createHostRefusal, probeHost, watchMicrotasks } from '../../runtime/hos
 import { Patches } from '../../runtime/patches.ts'
 import { installRandomness } from '../../runtime/randomness.ts'
 import { type RealIoObserver, type RealTimer, watchRealIo } from '../../runtime/real-io.ts'
+import { lendDate, returnDate } from '../../runtime/real-time.ts'
 import { fileCall } from '../../runtime/resource-types.ts'
 import { interceptUncaught } from '../../runtime/uncaught.ts'
 import { watchPendingIo } from '../../runtime/unreported-io.ts'
@@ -153,11 +154,14 @@ export class Sandbox {
           resolve()
         } catch (error) {
           reject(error)
+        } finally {
+          returnDate()
         }
       }
       if (node.simulator.eventCount === 0) this.#addRun(node.simulator)
       this.#selectDispatcher(node)
       setCurrentNode(node)
+      lendDate(node.dateMs)
       runAsCreator(node, () => runGuarded(node, event))
       runOwnCode(nextTick, poll)
       suspendUntilCallback()

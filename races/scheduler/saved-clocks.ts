@@ -1,6 +1,7 @@
 /** Handles the readings of a saved clock function. Such a reading waits for the time that timers have skipped, or is a gap if that is too long. */
 import { createGap, describeGap } from '../../core/gaps.ts'
 import type { Patches } from '../../runtime/patches.ts'
+import { lendDate, realDateNow, returnDate } from '../../runtime/real-time.ts'
 import { watchRealClocks } from '../../runtime/saved-clocks.ts'
 import { maxLeadMs } from './clock.ts'
 import { currentContext } from './context.ts'
@@ -23,11 +24,15 @@ export function watchSavedClocks(patches: Patches): void {
   patches.onRestore(() => {
     watch?.stop()
     watch = undefined
+    returnDate()
   })
 }
 
-/** Call it before each step of a run whose virtual time has advanced. */
+/** Call it before each step of a run whose virtual time has advanced, and before the code that follows its calls. */
 export function noteSkippedTime(run: Run): void {
+  const { callClock, settings, nowMs } = run
+  if ((settings.databaseClock ?? settings.onSavedClock) === undefined) return
+  lendDate(callClock.mockedMs === undefined ? realDateNow() + nowMs : callClock.peekDate())
   if (watch === undefined || watch.hasReading || watch.runs.size > maxWatchedRuns) return
   if (watch.runs.size === 0) watch.stop = watchRealClocks(findAdvancedRun, noteReading)
   if (watch.runs.add(run).size > maxWatchedRuns) watch.stop()
