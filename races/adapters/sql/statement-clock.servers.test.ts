@@ -2,12 +2,14 @@ import { createRequire } from 'node:module'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { PGlite } from '@electric-sql/pglite'
 import { createClient } from '@libsql/client'
+import { drizzle } from 'drizzle-orm/node-postgres'
+import { pgTable, timestamp } from 'drizzle-orm/pg-core'
 import Libsql from 'libsql'
 import mariadb from 'mariadb'
 import mysql from 'mysql2/promise'
 import pg from 'pg'
 import postgres from 'postgres'
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { checkRaces, controlled } from '../../../api/races.ts'
 import { mariadbSkipNote, startTestMariadb } from '../../testing/mariadb.ts'
 import { raceOf } from '../../testing/outcomes.ts'
@@ -236,6 +238,25 @@ describe.skipIf(postgresSkipNote !== '')(`the stored code of PostgreSQL${postgre
     await expect(searchWith(isStale, 'select * from beats').finally(vi.useRealTimers)).rejects.toThrow(/has mocked Date.*column seen_at/)
   })
 
+  it("has that gap with an ORM's copy of the time, an alias, and postgres.js", async () => {
+    const beats = pgTable('beats', { seenAt: timestamp('seen_at', { withTimezone: true }) })
+    const sql = postgres(postgresServer?.url as string, { max: 2 })
+    onTestFinished(() => sql.end())
+    for (const read of [
+      async () => (await drizzle(pool).select().from(beats))[0]?.seenAt,
+      async () => new Date((await pool.query('select seen_at as "Beat_seenAt" from beats')).rows[0].Beat_seenAt),
+      async () => (await sql`select * from beats`)[0]?.['seen_at'],
+      async () => (await sql`select n, seen_at from beats`.values())[0]?.[1],
+    ]) {
+      const searchWith = (use: (seenAt: Date) => unknown) => {
+        const a = () => sleep(60_000).then(() => pool.query('update beats set n = 1').then(read).then(use))
+        return checkRaces({ setup, calls: { a }, check: () => true })
+      }
+      await expect(searchWith((seenAt) => Date.now() - seenAt.getTime())).rejects.toThrow(/real-clock.*column seen_at, which/s)
+      expect(await searchWith((seenAt) => JSON.stringify([seenAt, Date.now()]))).toMatchObject({ exhausted: true })
+    }
+  })
+
   it('names the real clock when a test fails because a lease has not ended', async () => {
     const work = () =>
       pool
@@ -357,4 +378,55 @@ it('has a gap if a synchronous SQLite client compares with the clock after a sle
     checkRaces({ setup: () => {}, calls: { a: () => sleep(6000).then(() => database.prepare(sql).run()) }, check: () => true })
   await expect(search("delete from jobs where ends_at < datetime('now')")).rejects.toThrow(/real-clock.*synchronous/s)
   expect(await search("update jobs set seen_at = datetime('now')")).toMatchObject({ exhausted: true })
+})
+
+describe('the times that SQLite stores from its real clock', () => {
+  type Row = { beat: number; locked_at: string; created_at: number; updated_at: string; ends_at: string }
+  const schema = `create table leases (beat int, locked_at text, ends_at text, created_at int default (unixepoch()), updated_at text);
+    create trigger touch after insert on leases begin update leases set updated_at = current_timestamp; end`
+
+  function search(use: (row: Row, database: Libsql.Database) => unknown, sleepMs = 60_000) {
+    const database = new Libsql(':memory:')
+    database.exec(schema)
+    async function a() {
+      const endsAt = new Date().toISOString()
+      await sleep(sleepMs)
+      database.prepare("insert into leases (beat, locked_at, ends_at) values (unixepoch(), datetime('now'), ?)").run(endsAt)
+      use(database.prepare('select locked_at, ends_at, created_at, updated_at from leases').get() as Row, database)
+    }
+    return checkRaces({ setup: () => void database.exec('delete from leases'), calls: { a }, check: () => true, separate: true })
+  }
+
+  it.each<[string, Parameters<typeof search>[0]]>([
+    ['text', (row) => Date.now() - Date.parse(`${row.locked_at}Z`)],
+    ["a trigger's text", (row) => new Date(`${row.updated_at}Z`) < new Date()],
+    ['a number in a date', (row) => Date.now() - new Date(1000 * row.created_at).getTime()],
+    ['a number', (_, database) => Date.now() / 1000 - (database.prepare('select beat from leases').get() as Row).beat],
+    [
+      'an array',
+      (_, database) => Date.now() / 1000 - Number((database.prepare('select beat from leases').raw().all() as number[][])[0]?.[0]),
+    ],
+    ['a parameter', (_, database) => database.prepare('select 1 from leases where beat < ?').all(Date.now() / 1000 - 30)],
+  ])('are a gap if the application compares them as %s after a sleep', async (_, use) => {
+    await expect(search(use)).rejects.toThrow('the gap real-clock')
+    expect(await search(use, 20)).toMatchObject({ exhausted: true })
+  })
+
+  it('are no gap if the application only compares its own times', async () => {
+    expect(await search((row) => [Date.now() - Date.parse(row.ends_at), JSON.stringify(row)])).toMatchObject({ exhausted: true })
+  })
+
+  it('are a gap with an asynchronous client too', async () => {
+    const client = createClient({ url: ':memory:' })
+    onTestFinished(() => client.close())
+    await client.executeMultiple(schema)
+    async function a() {
+      await sleep(60_000)
+      await client.execute('insert into leases (beat) values (0)')
+      const { rows } = await client.execute('select updated_at from leases')
+      return Date.now() - Date.parse(`${rows[0]?.['updated_at']}Z`) > 30_000
+    }
+    const setup = () => client.execute('delete from leases')
+    await expect(checkRaces({ setup, calls: { a }, check: () => true })).rejects.toThrow(/real-clock.*column updated_at, which/s)
+  })
 })

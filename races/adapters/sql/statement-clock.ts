@@ -1,9 +1,6 @@
 /** Decides with which lead each SQL statement reads the clock, and notices when a statement cannot get one; see database-clock.ts. */
 
 import { getOrMake } from '../../../core/get-or-make.ts'
-import { listCallerFiles } from '../../../runtime/caller-files.ts'
-import { realDateNow } from '../../../runtime/real-time.ts'
-import { isApplicationFile } from '../../scheduler/call-sites.ts'
 import { rawContext } from '../../scheduler/context.ts'
 import type { DatabaseClock } from '../../scheduler/database-clock.ts'
 import { noteRealComparison, noteRealReading } from '../../scheduler/real-clock.ts'
@@ -12,6 +9,7 @@ import { type ClockColumn, listNames, timeWord } from './clock-reads.ts'
 import { type ColumnDefaults, type ShiftedSql, shiftSql } from './clock-shift.ts'
 import { type ClockSchema, type ClockUses, findClockAnalysis } from './clock-uses.ts'
 import { type ClockDialect, SqlText } from './sql-text.ts'
+import { watchStoredTimes } from './stored-times.ts'
 
 /** The lead of one request. MySQL's adapters set it on the session, and the others rewrite each text. */
 export interface ClockShift {
@@ -40,7 +38,7 @@ export class StatementClock {
   #clock: DatabaseClock | undefined
   /** The columns that have stored the real time while statements had a lead. */
   readonly #stale: Map<string, ClockColumn> = new Map()
-  /** Those columns for each run in which they have done so. */
+  /** For each run, the columns that have stored the real time while it was not that of the run. */
   readonly #staleByRun: WeakMap<Run, Set<ClockColumn>> = new WeakMap()
   /** The lead with which each connection began its latest transaction. */
   readonly #transactionLeads: WeakMap<object, number> = new WeakMap()
@@ -59,7 +57,7 @@ export class StatementClock {
     const obstacle = uses.obstacle ?? this.#findStaleComparison(statement, uses, callClock.mockOffsetMs !== undefined)
     if (obstacle !== undefined) clock?.stop(obstacle)
     if (!clock?.isMovable) {
-      if (uses.compares) noteRealComparison(run, sql, clock?.obstacle)
+      this.noteRealClock(run, statement, clock?.obstacle, uses.compares)
       if (uses.reads) await noteRealReading(run, uses.compares)
       return undefined
     }
@@ -83,22 +81,32 @@ export class StatementClock {
   }
 
   /**
-   * Watches the dates in the result of a call's statement that come from the real clock. The application compares one with its own clock
-   * if it converts it to a number in a step in which it also reads the date. Returning, storing or formatting it does no harm.
+   * Records a call's statement that keeps the real clock, with the columns in which it stores that time.
+   * @param obstacle what keeps the clock real, as a noun phrase
    */
-  watchRows(run: Run, { sql, schema }: ClockedStatement, result: unknown): void {
+  noteRealClock(run: Run, { sql, schema }: ClockedStatement, obstacle: string | undefined, compares: boolean): void {
+    if (compares) noteRealComparison(run, sql, obstacle)
+    if (run.callClock.isNearRealTime) return
+    const { text, stamped, defaulted } = findClockAnalysis(this.#dialect, schema).inspect(sql, 'a real clock')
+    const stale = getOrMake(this.#staleByRun, run, () => new Set())
+    const bounded = run.callClock.ticks > 0 ? listBoundedNames(text) : []
+    if (listColumnsIn(text, [...stale]).some((column) => bounded.some((name) => isSameName(name, column))))
+      noteRealComparison(run, sql, obstacle)
+    for (const one of [...stamped, ...defaulted]) stale.add(one)
+  }
+
+  /** Watches the times in the result of a call's statement that come from the real clock; see stored-times.ts. */
+  watchRows(run: Run, { sql, schema }: ClockedStatement, readResult: () => unknown): void {
     const { callClock } = run
-    if (this.#dialect !== 'postgres' || callClock.isNearRealTime) return
+    if (callClock.isNearRealTime || run.phase !== 'running' || !(this.#staleByRun.get(run)?.size || callClock.mockedMs !== undefined))
+      return
     const { text } = findClockAnalysis(this.#dialect, schema).inspect(sql)
-    const stale = [...(this.#staleByRun.get(run) ?? []), ...(callClock.mockedMs === undefined ? [] : this.#listStamped(schema, text))]
-    if (stale.length === 0) return
-    const isReal = (ms: number): boolean => Math.abs(ms - realDateNow()) < Math.abs(ms - callClock.peekDate())
-    const rows = [result].flat().flatMap((one): object[] => Object(one).rows ?? [])
-    for (const [name, value] of rows.flatMap((row) => Object.entries(row)))
-      if (value instanceof Date && stale.some(({ column }) => isSameName(column, name)) && isReal(value.getTime()))
-        watchNumber(value, () => {
-          if (callClock.isReadInStep) noteRealComparison(run, sql, `column ${name}, which the application compares with its own date`)
-        })
+    const isStampedInSetup = callClock.mockedMs !== undefined && this.#dialect !== 'mysql'
+    const columns = listColumnsIn(text, [
+      ...(this.#staleByRun.get(run) ?? []),
+      ...(isStampedInSetup ? this.#listStamped(schema, text) : []),
+    ])
+    if (columns.length > 0) watchStoredTimes(run, sql, columns, readResult())
   }
 
   /** Like `prepare`, for a statement that is sent directly, such as one of `setup` or `check`. */
@@ -150,9 +158,7 @@ export class StatementClock {
     if (comparedNames.length === 0 && this.#stale.size === 0) return undefined
     const names = listNames(text)
     const stale = [...this.#stale.values(), ...(isMocked ? this.#listStamped(schema, text) : [])]
-    // The parameter is probably computed from the application's date.
-    const isBounded = (i: number): boolean => /^[<>] (= )?[$?:@]/.test(text.tokens.slice(i + 1, i + 4).join(' '))
-    const compared = isMocked ? comparedNames : [...comparedNames, ...text.tokens.flatMap((_, i) => (isBounded(i) ? text.nameAt(i) : []))]
+    const compared = isMocked ? comparedNames : [...comparedNames, ...listBoundedNames(text)]
     const isAmong = (name: string | undefined, all: readonly string[]): boolean => all.some((one) => isSameName(one, name ?? one))
     const found = stale.find(({ table, column }) => isAmong(table, names) && isAmong(column, column ? compared : comparedNames))
     return (
@@ -162,17 +168,16 @@ export class StatementClock {
   }
 }
 
-/** Calls `onUse` in a microtask whenever the application's own code converts a date to a number. */
-function watchNumber(date: Date, onUse: () => void): void {
-  const ms = (): number => Date.prototype.getTime.call(date)
-  function getTime(): number {
-    const [file = ''] = listCallerFiles(getTime, 3)
-    if (isApplicationFile(file)) queueMicrotask(onUse)
-    return ms()
-  }
-  // The built-in `toJSON` calls `valueOf`.
-  const methods = { getTime, valueOf: getTime, toJSON: () => new Date(ms()).toJSON() }
-  for (const [name, value] of Object.entries(methods)) Object.defineProperty(date, name, { value, configurable: true, writable: true })
+/** Lists the names that a text compares with a parameter, which is probably computed from the application's date. */
+function listBoundedNames(text: SqlText): string[] {
+  const isBounded = (i: number): boolean => /^[<>] (= )?[$?:@]/.test(text.tokens.slice(i + 1, i + 4).join(' '))
+  return text.tokens.flatMap((_, i) => (isBounded(i) ? text.nameAt(i) : []))
+}
+
+/** Lists the names of the columns whose tables a text names. */
+function listColumnsIn(text: SqlText, columns: readonly ClockColumn[]): string[] {
+  const names = columns.length === 0 ? [] : listNames(text)
+  return columns.flatMap(({ table, column }) => (names.some((name) => isSameName(name, table ?? name)) ? (column ?? []) : []))
 }
 
 function isSameName(a: string | undefined, b: string | undefined): boolean {

@@ -1,7 +1,6 @@
 /** Gives the statements of SQLite their lead; see statement-clock.ts. */
 import { memoize } from '../../../core/collections.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
-import { noteRealComparison } from '../../scheduler/real-clock.ts'
 import type { Run } from '../../scheduler/run.ts'
 import { type ClockSchema, type ClockTable, type ClockUses, findClockAnalysis } from '../sql/clock-uses.ts'
 import { type ClockShift, StatementClock } from '../sql/statement-clock.ts'
@@ -39,14 +38,24 @@ export class SqliteClock {
     return this.#statements.prepareDirect({ sql, schema: /^\s*select\b/i.test(sql) ? this.#latest : undefined })
   }
 
+  /** See `StatementClock.watchRows`. */
+  watchRows(run: Run, reader: SqliteReader | undefined, sql: string, readResult: () => unknown): void {
+    this.#statements.watchRows(run, { sql, schema: reader && this.#schemas.get(run)?.get(reader) }, readResult)
+  }
+
   /** Records the gap of a synchronous client's statement, which always reads the real clock. */
   checkSync(run: Run, connection: SyncSqliteConnection | undefined, sql: string): void {
-    if (!run.callClock.isNearRealTime && this.inspectSync(run, connection, sql).compares)
-      noteRealComparison(run, sql, 'its synchronous SQLite client')
+    if (run.callClock.isNearRealTime) return
+    const statement = { sql, schema: this.#readSchemaSync(run, connection) }
+    this.#statements.noteRealClock(run, statement, 'its synchronous SQLite client', this.inspectSync(run, connection, sql).compares)
   }
 
   /** Returns what a statement does with the clock. Without a connection, its views, triggers and defaults are unknown. */
   inspectSync(run: Run, connection: SyncSqliteConnection | undefined, sql: string): ClockUses {
+    return findClockAnalysis('sqlite', this.#readSchemaSync(run, connection)).inspect(sql)
+  }
+
+  #readSchemaSync(run: Run, connection: SyncSqliteConnection | undefined): ClockSchema | undefined {
     const schemas = getOrMake(this.#schemas, run, () => new Map())
     const readSchema = (): ClockSchema | undefined => {
       try {
@@ -56,6 +65,6 @@ export class SqliteClock {
         return undefined
       }
     }
-    return findClockAnalysis('sqlite', getOrMake(schemas, connection, readSchema)).inspect(sql)
+    return getOrMake(schemas, connection, readSchema)
   }
 }

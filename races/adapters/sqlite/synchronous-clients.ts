@@ -31,6 +31,8 @@ interface Statement {
   readonly db?: Database
   readonly native?: Statement
   readonly readonly?: boolean
+  readonly columnNames?: readonly string[]
+  columns?(): readonly { readonly name: string }[]
 }
 
 type DatabaseClass = (new (file: string) => Database) & { readonly prototype: object }
@@ -87,7 +89,11 @@ export function adaptSynchronousClients(
               this.db === undefined
                 ? (origin?.sql ?? this.source ?? this.sourceSQL ?? (isBun ? String(this) : undefined))
                 : (args[0] as string[]).join('?')
-            return perform(origin?.connection ?? (database && findConnection(Client, database)), sql, send, this)
+            const connection = origin?.connection ?? (database && findConnection(Client, database))
+            const [result, run] = [perform(connection, sql, send, this), currentCall()?.run]
+            const readResult = (): unknown => ({ rows: result, columns: this.columnNames ?? this.columns?.() })
+            if (run !== undefined && sql !== undefined && name !== 'run') clock.watchRows(run, connection, sql, readResult)
+            return result
           }
         })
   }
