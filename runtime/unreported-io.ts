@@ -46,6 +46,13 @@ const fileChanges = 'appendFile|copyFile|cp|link|mkdir|open|remove|rename|rm|rmd
 const fileRequests = new RegExp(`^(${fileChanges}|access|l?stat|read(dir|link|(Text)?File)?|realpath|write)$`)
 /** The replacements of the runtime's own `fetch`. */
 const patchedFetches = new WeakSet<object>()
+const fetchGuards = new Set<(args: readonly unknown[]) => Error | undefined>()
+
+/** Lets `guard` refuse the requests of the runtime's own `fetch`, until `patches` is restored. It works while `watchUnreportedIo` does. */
+export function guardFetch(patches: Patches, guard: (args: readonly unknown[]) => Error | undefined): void {
+  fetchGuards.add(guard)
+  patches.onRestore(() => fetchGuards.delete(guard))
+}
 
 function listIoFunctions(): IoFunctions[] {
   const socketPrototypes = [net.Socket, net.Server, http.Server, dgram.Socket].map(({ prototype }) => prototype)
@@ -74,7 +81,10 @@ export function watchUnreportedIo(patches: Patches, findObserver: () => Unreport
     const start = (args: unknown[], proceed: (args: unknown[]) => unknown): object =>
       startIo(findObserver(), { what, kind }, args, proceed) as object
     const traps: ProxyHandler<AnyFunction> = {
-      apply: (original, receiver, args) => start(args, (actual) => Reflect.apply(original, receiver, actual)),
+      apply(original, receiver, args) {
+        const refusal = original === nativeFetch ? [...fetchGuards].map((guard) => guard(args)).find(Boolean) : undefined
+        return refusal === undefined ? start(args, (actual) => Reflect.apply(original, receiver, actual)) : Promise.reject(refusal)
+      },
       construct: (original, args, newTarget) => start(args, (actual) => Reflect.construct(original, actual, newTarget)),
     }
     for (const owner of owners as (Record<string, AnyFunction> | undefined)[])

@@ -205,6 +205,31 @@ export async function checkPreparedStatements(name) {
   return checkRaces({ setup: () => void write.run(0), calls: { ann: increment, bob: increment } })
 }
 
+/** Asserts that `fetch` sends no POST to a public host. The server is on loopback, and the guard is made to take that for public. */
+export async function assertFetchIsGuarded() {
+  const methods = new Set()
+  const server = http.createServer((request, response) => response.end(String(methods.add(request.method))))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const url = `http://127.0.0.1:${server.address().port}`
+  const search = (method, accept) => {
+    const send = controlled(() => fetch(url, { method }).then((response) => response.text(), String), 'request')
+    return checkRaces({ setup: () => ({}), calls: { ann: () => send(), bob: () => send() }, check: () => true, accept })
+  }
+  const { check } = net.BlockList.prototype
+  net.BlockList.prototype.check = () => false
+  try {
+    await search('GET', [])
+    await assert.rejects(search('POST', []), /refused to send a POST request to 127\.0\.0\.1/)
+    assert.deepEqual([...methods], ['GET'])
+    await search('POST', ['127.0.0.1'])
+    assert.deepEqual([...methods], ['GET', 'POST'])
+  } finally {
+    net.BlockList.prototype.check = check
+    server.closeAllConnections()
+    await new Promise((resolve) => server.close(resolve))
+  }
+}
+
 /** Checks nodes that replicate only through a set that they share. */
 export function checkSharedSet(isReset) {
   const items = new Set()

@@ -1,6 +1,7 @@
 /** Runs searches under `bun test` and `deno test`, which have their own handlers for errors and leaks. */
 import assert from 'node:assert/strict'
 import {
+  assertFetchIsGuarded,
   assertFilesAreGuarded,
   checkPreparedStatements,
   checkSavedClock,
@@ -26,6 +27,8 @@ test('checkRaces has a gap if it cannot see what prepared statements write', () 
   assert.rejects(checkPreparedStatements(bunTest === undefined ? 'node:sqlite' : 'bun:sqlite'), /the gap not-compared/))
 
 test('checkCluster stops a change to a real file through a named import', assertFilesAreGuarded)
+
+test('checkRaces refuses a POST to a public host', assertFetchIsGuarded)
 
 test('checkCluster has a gap if the nodes share state', async () => {
   for (const isReset of [true, false]) await assert.rejects(checkSharedSet(isReset), /the gap shared-state/)

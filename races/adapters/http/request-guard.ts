@@ -6,7 +6,8 @@
  * connects only in the tick after `connect`, or after the event `lookup`. The guard covers the whole process, since pools and queues send
  * requests outside the context of their callers.
  *
- * A proxy resolves names itself, so the host of a request through one is judged by its name, just before the request is written.
+ * A proxy resolves names itself, so the host of a request through one is judged by its name, just before the request is written. So is that of a
+ * request through the `fetch` of Bun or Deno, which has no socket.
  */
 import type { ClientRequest } from 'node:http'
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2'
@@ -16,6 +17,7 @@ import { badOption, type UserError } from '../../../core/errors.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { probeHost } from '../../../runtime/host.ts'
 import type { Patches } from '../../../runtime/patches.ts'
+import { guardFetch } from '../../../runtime/unreported-io.ts'
 import { parseTarget } from '../wire/socket-layer.ts'
 import { findRequestPrototype, listenToUndici } from './clients.ts'
 import { connectsLazily, isMockSocket } from './mock-socket.ts'
@@ -68,9 +70,10 @@ export class RequestGuard {
       }
     })
     // Bun and Deno have no sockets behind their `fetch` and their HTTP/2 sessions.
-    if (!probeHost().hasAsyncHooks) return
-    this.#watchUndici(patches)
-    this.#watchHttp2(patches)
+    if (probeHost().hasAsyncHooks) {
+      this.#watchUndici(patches)
+      this.#watchHttp2(patches)
+    } else guardFetch(patches, ([input, init]) => this.#inspectFetch(input, Object(init).method))
   }
 
   /** @throws UserError `bad-option` if a request has been refused, which the application may have hidden by catching the error */
@@ -151,9 +154,21 @@ export class RequestGuard {
     const { tunnel = carrier && servername ? `http://${servername}` : '', port } = this.#findDestination(carrier ?? socket)
     const url = [tunnel, target].find((one) => /^https?:/i.test(one) && URL.canParse(one))
     if (url === undefined || isOwnPort((carrier ?? socket).remotePort ?? port)) return
+    const refusal = this.#inspectName(url, method, ' through a proxy')
+    if (refusal !== undefined) socket.on('error', () => {}).destroy(refusal)
+  }
+
+  #inspectFetch(input: unknown, givenMethod: string | undefined): UserError | undefined {
+    const request = input instanceof Request ? input : { url: String(input), method: 'GET' }
+    const method = (givenMethod ?? request.method).toUpperCase()
+    return isSafeMethod(method) || !URL.canParse(request.url) ? undefined : this.#inspectName(request.url, method, '')
+  }
+
+  /** Returns the refusal of an unsafe request whose addresses are unknown, if its host may be public. */
+  #inspectName(url: string, method: string, route: string): UserError | undefined {
     const host = new URL(url).hostname.replace(/^\[(.*)\]$/, '$1')
-    if (this.#isAccepted(host) || !(isIP(host) ? isPublicAddress(host) : isPublicName(host))) return
-    this.#refuse(socket, method, host, ' through a proxy, because that may be a public host')
+    if (this.#isAccepted(host) || !(isIP(host) ? isPublicAddress(host) : isPublicName(host))) return undefined
+    return this.#refuse(method, host, `${route}, because that may be a public host`)
   }
 
   #noteMethod(socket: Socket, method: string): void {
@@ -184,7 +199,8 @@ export class RequestGuard {
     const address = known.find(isPublicAddress)
     const host: string = (Reflect.get(socket, '_host') || address || known[0] || '').toLowerCase()
     if (this.#isAccepted(host) || address === undefined) return
-    this.#refuse(socket, method, host, `${host === address ? '' : ` (${address})`}, because that is a public address`)
+    const reason = `${host === address ? '' : ` (${address})`}, because that is a public address`
+    socket.on('error', () => {}).destroy(this.#refuse(method, host, reason))
   }
 
   #isAccepted(host: string): boolean {
@@ -193,12 +209,12 @@ export class RequestGuard {
     return entry !== undefined
   }
 
-  #refuse(socket: Socket, method: string, host: string, reason: string): void {
+  #refuse(method: string, host: string, reason: string): UserError {
     const error = badOption(
       `the search refused to send a ${method} request to ${host}${reason} and every request is repeated hundreds of times; mock the service, or allow it with accept: ['${host}']`,
     )
     this.#refusal ??= error
-    socket.on('error', () => {}).destroy(error)
+    return error
   }
 }
 
