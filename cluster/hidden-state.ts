@@ -1,9 +1,9 @@
 /**
  * Finds shared state that cannot be isolated: that inside a library's object or a large variable, and any on a runtime without an inspector.
  *
- * Such state outlives a run, so a plan is executed three times, the last without `beforeRun`. If `beforeRun` resets the state, only the last
- * execution differs. If nothing does, only the first differs, since the others find their data in place. The values of a counter or of a
- * random source, which are harmless, differ in all three.
+ * Such state outlives a run, so a plan is executed several times. If nothing resets the state, only the first execution differs, since the
+ * others find their data in place. If `beforeRun` resets it, an execution without `beforeRun` differs where the others agree. The values of
+ * a counter or of a random source, which are harmless, differ every time.
  */
 
 import { createGap, type Gap } from '../core/gaps.ts'
@@ -15,7 +15,7 @@ export interface HiddenState {
   readonly names: readonly string[]
   /** Whether `beforeRun` precedes every execution, because it does not reach this state, or also resets the stand-in for a server. */
   readonly needsBeforeRun: boolean
-  /** Saves the variables that can be read, and returns a function that restores them. */
+  /** Saves the other variables that `beforeRun` reaches, and returns a function that restores them. */
   saveOthers(): () => void
   close(): void
 }
@@ -46,23 +46,20 @@ export async function findHiddenState(
   hasPlan: (index: number) => boolean,
   execute: Executor,
 ): Promise<Gap[]> {
-  const restoreInitial = state.saveOthers()
-  let restoreReset = restoreInitial
+  let restoreOthers = (): void => {}
   const reset = async (): Promise<void> => {
-    restoreInitial()
     await beforeRun?.()
-    restoreReset = state.saveOthers()
+    restoreOthers = state.saveOthers()
   }
   try {
     for (let [index, events] = [0, 0]; index < hiddenStateLimits.plans && events < hiddenStateLimits.events && hasPlan(index); index++) {
       const [first, second] = [await execute(index, reset), await execute(index, reset)]
-      const third = await execute(index, state.needsBeforeRun ? reset : restoreReset)
-      if (isSame(first, second) !== isSame(second, third)) return [describe(state)]
-      events += first.events + second.events + third.events
+      if (!isSame(first, second) && isSame(second, await execute(index, reset))) return [describe(state)]
+      if (!state.needsBeforeRun && isOutlier(await execute(index, restoreOthers), first, second)) return [describe(state)]
+      events += 3 * first.events
     }
     return []
   } finally {
-    restoreInitial()
     state.close()
   }
 }
@@ -70,6 +67,12 @@ export async function findHiddenState(
 /** The records of a test that were not reset can end a run sooner, so only the steps that both executions have are compared. */
 function isSame(one: Execution, other: Execution): boolean {
   return one.steps.every((text, i) => text === (other.steps[i] ?? text)) && one.probe.agreesWith(other.probe)
+}
+
+/** Returns whether an execution differs from two others in a step, or in the reads of the properties, on which those agree. */
+function isOutlier({ steps, probe }: Execution, one: Execution, other: Execution): boolean {
+  if (one.steps.some((text, i) => text === other.steps[i] && text !== (steps[i] ?? text))) return true
+  return one.probe.agreesWith(other.probe) && !probe.agreesWith(other.probe)
 }
 
 function describe({ names }: HiddenState): Gap {

@@ -121,6 +121,14 @@ it.each([
   await expect(checkBriefly(options)).rejects.toThrow(/gap shared-state.*probably in store\./s)
 })
 
+it('has that gap although a counter makes every run differ', async () => {
+  const service = `${importStores} const store = new Cache()
+    let requests = 0
+    export const reset = () => store.clear()
+    export const start = ({ disk }) => ({ put(key, value) { store.set(key, value); disk.set('id', requests++) }, get: (key) => store.get(key) })`
+  await expect(checkBriefly({ ...(await load(service)), consistency })).rejects.toThrow('the gap shared-state')
+})
+
 it("has a gap if only a property reads a library's object that is never reset", async () => {
   const options = await load(
     `${importStores} const items = new Cache()
@@ -144,6 +152,23 @@ const withCache = `${importStores} const paths = new Cache(), ids = new Ids()
 it.each([
   ['a cache', withCache, ofMap],
   ['a counter', withCache.replace('globalThis.usesIds', 'true'), ofMap],
+  [
+    'a registry, to which a variable is added once',
+    `${importStores} const registry = new Cache()
+    let isRegistered = false
+    export function start({ disk }) {
+      if (!isRegistered && registry.get('requests')) throw new Error('already registered')
+      registry.set('requests', (isRegistered = true))
+      return { put: (key, value) => void disk.set(key, value), get: (key) => disk.get(key) }
+    }`,
+    ofMap,
+  ],
+  [
+    'a cache, beside a prefix that differs in every run',
+    withCache,
+    `${mapCalls}; let run = 0
+    export const start = (context) => (context.disk.set('run', run), service.start(context)), beforeRun = () => { service.reset(); run++ }`,
+  ],
   ...['new Map()', 'new Cache()'].map((db) => [
     `a cache, beside the test's ${db}`,
     withCache,

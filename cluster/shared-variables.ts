@@ -37,8 +37,6 @@ export class SharedVariables {
   readonly #changed: OuterVariable[] = []
   /** The variables that cannot be isolated, and are not shared on purpose. */
   readonly #opaque: readonly OpaqueVariable[]
-  /** The functions of the test. */
-  readonly #roots: readonly unknown[]
 
   /** Saves the variables that the nodes reach. Returns `undefined` for other nodes than objects, and on a runtime without an inspector. */
   static watch(options: AnyClusterOptions, patches: Patches): SharedVariables | undefined {
@@ -48,13 +46,12 @@ export class SharedVariables {
     return new SharedVariables(options, inspector)
   }
 
-  private constructor({ start, calls = {}, always, eventually, beforeRun }: AnyClusterOptions, inspector: ClosureInspector) {
+  private constructor({ start, calls = {}, always, eventually }: AnyClusterOptions, inspector: ClosureInspector) {
     const callers = Object.values(calls).map((call) => (typeof call === 'function' ? call : call.run))
     const properties = Object.values({ ...always, ...eventually })
     this.#inspector = inspector
     this.#testUrls = new Set([...callers, ...properties].map((f) => inspector.findScriptUrl(f)).filter(Boolean))
     this.#variables = new OuterVariables(inspector, [...callers, start])
-    this.#roots = [...callers, start, ...properties, beforeRun]
     const observed = new OuterVariables(inspector, properties)
     const isIntended = ({ name, holder }: OuterVariable | OpaqueVariable, value: unknown): boolean =>
       /mock|fake|stub/i.test(name) ||
@@ -71,8 +68,7 @@ export class SharedVariables {
   /** Returns `undefined` if every variable can be isolated. */
   openHiddenState({ beforeRun }: AnyClusterOptions): HiddenState | undefined {
     if (this.#opaque.length === 0) return undefined
-    const reset = new OuterVariables(this.#inspector, [beforeRun]).opaque
-    const others = new OuterVariables(this.#inspector, this.#roots)
+    const others = new OuterVariables(this.#inspector, [beforeRun])
     const [accessors, stop] = this.#inspector.collectAccessors(others.all.filter(({ isAssigned }) => isAssigned))
     const saveOthers = (): (() => void) => {
       const values = others.save()
@@ -83,7 +79,7 @@ export class SharedVariables {
     const isSuspect = ({ value }: OpaqueVariable): boolean => this.#opaque.some((other) => other.value === value)
     return {
       names: [...new Set(this.#opaque.map(({ name }) => name))],
-      needsBeforeRun: reset.length === 0 || !reset.every(isSuspect),
+      needsBeforeRun: others.opaque.length === 0 || !others.opaque.every(isSuspect),
       saveOthers,
       close: stop,
     }
