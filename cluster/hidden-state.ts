@@ -1,5 +1,6 @@
 /**
- * Finds shared state that cannot be isolated: that inside a library's object or a large variable, and any on a runtime without an inspector.
+ * Finds shared state that cannot be isolated: that inside a library's object, a large variable or one that only `beforeRun` fills, and any
+ * on a runtime without an inspector.
  *
  * Such state outlives a run, so a plan is executed several times. If nothing resets the state, only the first execution differs, since the
  * others find their data in place. If `beforeRun` resets it, an execution without `beforeRun` differs where the others agree. The values of
@@ -13,15 +14,15 @@ import type { PropertyProbe } from './property-probe.ts'
 export interface HiddenState {
   /** The variables that may hold it. The list is empty if variables cannot be read. */
   readonly names: readonly string[]
-  /** Whether `beforeRun` precedes every execution, because it does not reach this state, or also resets the stand-in for a server. */
-  readonly needsBeforeRun: boolean
+  /** Returns whether `beforeRun` can be left out: it resets this state, and no library's object that stands in for a server. */
+  canSkipReset(): boolean
   /** Saves the other variables that `beforeRun` reaches, and returns a function that restores them. */
   saveOthers(): () => void
   close(): void
 }
 
 /** The state of nodes on a runtime without an inspector. */
-export const unreadableState: HiddenState = { names: [], needsBeforeRun: false, saveOthers: () => () => {}, close: () => {} }
+export const unreadableState: HiddenState = { names: [], canSkipReset: () => true, saveOthers: () => () => {}, close: () => {} }
 
 interface Execution {
   /** The text of what the nodes did in each step. */
@@ -55,7 +56,7 @@ export async function findHiddenState(
     for (let [index, events] = [0, 0]; index < hiddenStateLimits.plans && events < hiddenStateLimits.events && hasPlan(index); index++) {
       const [first, second] = [await execute(index, reset), await execute(index, reset)]
       if (!isSame(first, second) && isSame(second, await execute(index, reset))) return [describe(state)]
-      if (!state.needsBeforeRun && isOutlier(await execute(index, restoreOthers), first, second)) return [describe(state)]
+      if (state.canSkipReset() && isOutlier(await execute(index, restoreOthers), first, second)) return [describe(state)]
       events += 3 * first.events
     }
     return []

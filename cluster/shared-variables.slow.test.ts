@@ -121,6 +121,15 @@ it.each([
   await expect(checkBriefly(options)).rejects.toThrow(/gap shared-state.*probably in store\./s)
 })
 
+it.each([
+  ['on first use', 'const open = () => (store ??= new Cache()); export const reset = () => open().clear()'],
+  ['in beforeRun', 'const open = () => store; export const reset = () => { store = new Map() }'],
+])('has that gap if the shared object is created %s', async (_, functions) => {
+  const service = `${importStores} let store; ${functions}
+    export const start = () => ({ put: (key, value) => void open().set(key, value), get: (key) => open().get(key) })`
+  await expect(checkBriefly({ ...(await load(service)), consistency })).rejects.toThrow('probably in store.')
+})
+
 it('has that gap although a counter makes every run differ', async () => {
   const service = `${importStores} const store = new Cache()
     let requests = 0
@@ -168,6 +177,13 @@ it.each([
     withCache,
     `${mapCalls}; let run = 0
     export const start = (context) => (context.disk.set('run', run), service.start(context)), beforeRun = () => { service.reset(); run++ }`,
+  ],
+  [
+    'a cache that beforeRun creates, beside a database that it gives to the nodes',
+    `${importStores} let paths, db
+    export function reset(given) { paths = new Cache(); db = given }
+    export const start = () => ({ put(key, value) { paths.set(key, 1); db.set(key, value) }, get: (key) => db.get(key) })`,
+    `${importStores} ${mapCalls}; export const { start } = service, beforeRun = () => service.reset(new Cache())`,
   ],
   ...['new Map()', 'new Cache()'].map((db) => [
     `a cache, beside the test's ${db}`,

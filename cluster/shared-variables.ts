@@ -23,6 +23,7 @@ type IsolatedRun = (index: number, isolation: Isolation) => Promise<readonly [vi
 
 /** Matches the URL of a file that is named like test code, or whose folder is. */
 const testFile = /(mock|fake|stub|fixture|helper|\btest|\bspec\b)[^/]*$|\/_*(mock|fake|stub|fixture|test|testing)s?_*\/[^/]*$/i
+const standInName = /mock|fake|stub/i
 /** The number of members whose exchange takes as long as an event. */
 const membersPerEvent = 10
 
@@ -54,7 +55,7 @@ export class SharedVariables {
     this.#variables = new OuterVariables(inspector, [...callers, start])
     const observed = new OuterVariables(inspector, properties)
     const isIntended = ({ name, holder }: OuterVariable | OpaqueVariable, value: unknown): boolean =>
-      /mock|fake|stub/i.test(name) ||
+      standInName.test(name) ||
       observed.all.some((other) => other.name === name && other.initial.value === value) ||
       observed.opaque.some((other) => other.value === value) ||
       this.#isTestCode(typeof value === 'function' ? (value as Closure) : holder)
@@ -67,22 +68,34 @@ export class SharedVariables {
 
   /** Returns `undefined` if every variable can be isolated. */
   openHiddenState({ beforeRun }: AnyClusterOptions): HiddenState | undefined {
-    if (this.#opaque.length === 0) return undefined
-    const others = new OuterVariables(this.#inspector, [beforeRun])
-    const [accessors, stop] = this.#inspector.collectAccessors(others.all.filter(({ isAssigned }) => isAssigned))
-    const saveOthers = (): (() => void) => {
-      const values = others.save()
-      return () => {
-        for (const [variable, saved] of values) others.restore(saved, accessors.get(variable))
-      }
-    }
-    const isSuspect = ({ value }: OpaqueVariable): boolean => this.#opaque.some((other) => other.value === value)
+    const reached = new OuterVariables(this.#inspector, [beforeRun])
+    const created = new Set(reached.all.filter((variable) => this.#isCreatedLater(variable)).map(({ name }) => name))
+    if (this.#opaque.length + created.size === 0) return undefined
+    const others = reached.all.filter(({ name }) => !created.has(name))
+    const [accessors, stop] = this.#inspector.collectAccessors(others.filter(({ isAssigned }) => isAssigned))
+    const isSuspect = ({ name, value }: OpaqueVariable): boolean => created.has(name) || this.#opaque.some((other) => other.value === value)
+    // The variables are read again, since a stand-in may exist only after `beforeRun`. That may also have given a suspect a new object.
+    const hasStandIn = (): boolean =>
+      new OuterVariables(this.#inspector, [beforeRun]).opaque.some(
+        (variable) => !isSuspect(variable) && !reached.opaque.some((other) => other.name === variable.name && isSuspect(other)),
+      )
     return {
-      names: [...new Set(this.#opaque.map(({ name }) => name))],
-      needsBeforeRun: others.opaque.length === 0 || !others.opaque.every(isSuspect),
-      saveOthers,
+      names: [...new Set([...this.#opaque.map(({ name }) => name), ...created])],
+      canSkipReset: () => created.size + reached.opaque.length > 0 && !hasStandIn(),
+      saveOthers() {
+        const values = reached.save(others)
+        return () => {
+          for (const [variable, saved] of values) reached.restore(saved, accessors.get(variable))
+        }
+      },
       close: stop,
     }
+  }
+
+  /** Returns whether a variable is still empty, and the application assigns it an object of its own, as in `store ??= new Cache()`. */
+  #isCreatedLater({ name, holder, initial }: OuterVariable): boolean {
+    if ((initial.value ?? null) !== null || standInName.test(name) || this.#isTestCode(holder)) return false
+    return new RegExp(`\\b${name.replaceAll('$', '\\$')}\\s*[?|]*=\\s*(/\\*.*?\\*/\\s*)?(new\\b|[{[]|[\\w$.]*\\()`).test(String(holder))
   }
 
   /** Records the variables that have changed. Call it after some of the runs, since another may end with the initial values. */
