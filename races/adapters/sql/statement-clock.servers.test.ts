@@ -382,7 +382,10 @@ it('has a gap if a synchronous SQLite client compares with the clock after a sle
 
 describe('the times that SQLite stores from its real clock', () => {
   type Row = { beat: number; locked_at: string; created_at: number; updated_at: string; ends_at: string }
-  const schema = `create table leases (beat int, locked_at text, ends_at text, created_at int default (unixepoch()), updated_at text);
+  const readRecord = (database: Libsql.Database, column: string) =>
+    database.prepare(`select ${column} from leases`).all()[0] as { inserted_at: number; modified_at: string }
+  const schema = `create table leases (beat int, locked_at text, ends_at text, created_at int default (unixepoch()), updated_at text,
+      inserted_at int default (unixepoch()), modified_at text default current_timestamp);
     create trigger touch after insert on leases begin update leases set updated_at = current_timestamp; end`
 
   function search(use: (row: Row, database: Libsql.Database) => unknown, sleepMs = 60_000) {
@@ -406,6 +409,14 @@ describe('the times that SQLite stores from its real clock', () => {
       'an array',
       (_, database) => Date.now() / 1000 - Number((database.prepare('select beat from leases').raw().all() as number[][])[0]?.[0]),
     ],
+    [
+      'a number that is named like a record',
+      (_, database) => {
+        const row = readRecord(database, 'inserted_at')
+        return Date.now() / 1000 - row.inserted_at
+      },
+    ],
+    ['a string', (_, database) => readRecord(database, 'modified_at').modified_at < new Date().toISOString()],
     ['a parameter', (_, database) => database.prepare('select 1 from leases where beat < ?').all(Date.now() / 1000 - 30)],
   ])('are a gap if the application compares them as %s after a sleep', async (_, use) => {
     await expect(search(use)).rejects.toThrow('the gap real-clock')

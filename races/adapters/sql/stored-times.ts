@@ -5,11 +5,14 @@
  * no harm. Times are recognized by their value, since ORMs and date libraries copy them.
  */
 
+import { readFileSync } from 'node:fs'
+import { memoize } from '../../../core/collections.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
-import { findPackageName, listCallSites } from '../../../runtime/caller-files.ts'
+import { findPackageName, listCallerFiles, listCallSites } from '../../../runtime/caller-files.ts'
 import { type AnyFunction, Patches } from '../../../runtime/patches.ts'
 import { realDateNow } from '../../../runtime/real-time.ts'
 import { isApplicationFile } from '../../scheduler/call-sites.ts'
+import { runOutside } from '../../scheduler/context.ts'
 import { noteRealComparison } from '../../scheduler/real-clock.ts'
 import type { Run } from '../../scheduler/run.ts'
 
@@ -28,6 +31,19 @@ const recordingColumns = /creat|insert|updat|modif/i
 const timestamp = /^\d{4}-\d\d-\d\d[ T]\d\d:\d\d/
 const { parse } = Date
 
+/** Matches a name next to `-`, `+`, `<` or `>`, as in `now - row.at` and `row.at * 1000 < now`. */
+const operands = /(?<=\s(?:[-+]|[<>]=?) \(*(?:[\w$]+\??\.)*)\w+\b(?![?.])|\b\w+(?=(?: \* \w+)?\)* (?:[-+]|[<>]=?)\s)/g
+/** Returns the operands in a source file, in normal form. */
+const readOperands = memoize((file: string): ReadonlySet<string> => {
+  try {
+    const source = runOutside(() => readFileSync(file.startsWith('file:') ? new URL(file) : file, 'utf8'))
+    return new Set(source.match(operands)?.map(normalize))
+  } catch {
+    // Evaluated code has no file.
+    return new Set()
+  }
+})
+
 /** The function that reports a comparison, for each time in milliseconds that a run has read. */
 const watchedTimes = new WeakMap<Run, Map<number, () => void>>()
 
@@ -44,8 +60,9 @@ export function watchStoredTimes(run: Run, sql: string, columns: readonly string
     const readings = column === undefined ? [] : listReadings(value)
     if (!readings.some(isReal)) continue
     const report = (): void => noteRealComparison(run, sql, `column ${column}, which the application compares with its own date`)
-    // Arithmetic on a number cannot be observed.
-    if (typeof value === 'number' && !recordingColumns.test(name)) run.on('end', () => callClock.ticks > 0 && report())
+    // The operators on a number or a string cannot be observed.
+    const mayBeCompared = (typeof value === 'number' && !recordingColumns.test(name)) || (!(value instanceof Date) && isOperand(name))
+    if (mayBeCompared) run.on('end', () => callClock.ticks > 0 && report())
     const times = getOrMake(watchedTimes, run, () => watchConversions(run))
     for (const ms of readings) times.set(ms, report)
   }
@@ -59,6 +76,12 @@ function listCells(result: unknown, header: readonly ColumnDescription[] = []): 
   const isRow = result.some((member) => typeof member !== 'object' || member instanceof Date)
   if (!isRow) return result.flatMap((member) => listCells(member, header))
   return header.map((column, i) => [typeof column === 'string' ? column : column.name, result[i]])
+}
+
+/** Returns whether one of the application's files on the stack computes with a variable or field of this name. */
+function isOperand(name: string): boolean {
+  const files = listCallerFiles(isOperand, 40).filter(isApplicationFile)
+  return files.some((file) => readOperands(file).has(normalize(name)))
 }
 
 function normalize(name: string): string {
