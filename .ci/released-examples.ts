@@ -8,9 +8,9 @@ import { cpSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node
 import { join } from 'node:path'
 import { thrownText } from '../core/errors.ts'
 import { startTestPostgres } from '../races/testing/postgres.ts'
+import { releaseCommit } from '../released/releases.ts'
 import { root, run, work } from './tarball-projects.ts'
 
-const releaseCommit = '1ead7ad'
 const vitestOptions = ['--testTimeout=600000', '--hookTimeout=600000']
 const selected = process.argv.slice(2)
 

@@ -10,45 +10,8 @@ import { describe, expect, it } from 'vitest'
 import { parseAst } from 'vitest/node'
 import { sourceFolders } from '../core/package-folders.ts'
 import { findDeadLinks } from '../docs/testing/links.ts'
+import { layers, pureFolders } from './layers.ts'
 import { taskGroups } from './tasks.ts'
-
-const libraries = [
-  'io',
-  'checker',
-  'properties',
-  'models',
-  'tla',
-  'runtime',
-  'histories',
-  'servers',
-  'races',
-  'cluster',
-  'traces',
-  'maelstrom',
-  'databases',
-  'reports',
-]
-
-/** The layer table: the folders that each top-level folder may import, besides `core/`. It applies to type imports too. */
-const layers: Readonly<Record<string, readonly string[]>> = {
-  core: [],
-  io: [],
-  checker: [],
-  properties: [],
-  models: ['checker', 'properties'],
-  tla: ['io', 'checker'],
-  runtime: [],
-  histories: ['io', 'properties', 'runtime'],
-  servers: ['io'],
-  races: ['properties', 'runtime', 'histories', 'servers'],
-  cluster: ['io', 'properties', 'runtime', 'histories', 'servers'],
-  traces: ['io', 'checker', 'properties', 'models', 'runtime', 'races', 'cluster', 'servers'],
-  maelstrom: ['io', 'checker', 'properties', 'runtime', 'histories', 'cluster'],
-  databases: ['properties', 'histories', 'servers'],
-  reports: ['checker', 'properties', 'traces', 'races', 'histories'],
-  api: libraries,
-  cli: [...libraries, 'api'],
-}
 
 /** Inside `checker/`, a folder may import only those before it, and `store/` none of them. Files at the top level may import all. */
 const checkerLayers = [
@@ -70,8 +33,6 @@ const checkerLayers = [
   'walks',
 ]
 
-/** These folders use no files, processes, network or terminal. Their tests obey the layer table; other tests may import any folder. */
-const pure: readonly string[] = ['core', 'checker', 'properties', 'models']
 const machinery = /^node:(child_process|dgram|fs|http|https|http2|net|readline|tty)(\/|$)/
 
 interface Manifest {
@@ -335,7 +296,7 @@ function misplacedImports(file: string, source: string): string[] {
 
   function misplacedFile(path: string): string | null {
     const target = path.split('/')[0] as string
-    const isAllowed = [layer, 'core', ...(allowed ?? [])].includes(target) || (isForTests(file) && !pure.includes(layer))
+    const isAllowed = [layer, 'core', ...(allowed ?? [])].includes(target) || (isForTests(file) && !pureFolders.includes(layer))
     if (!isAllowed) return `${layer}/ may import only ${['core', ...(allowed ?? [])].join(', ')}`
     if (isForTests(file)) return null
     if (layer === 'checker' && target === 'checker' && !followsCheckerLayers(file, path)) return 'it is in a later layer of checker/'
@@ -353,7 +314,7 @@ function misplacedImports(file: string, source: string): string[] {
     if (name === 'lodash' && file !== 'core/lodash.ts' && !isForTests(file)) return 'core/lodash.ts has what is used of it'
     if (isForTests(file)) return null
     if (specifier.startsWith('node:'))
-      return pure.includes(layer) && machinery.test(specifier) ? `${layer}/ knows no file and no terminal` : null
+      return pureFolders.includes(layer) && machinery.test(specifier) ? `${layer}/ knows no file and no terminal` : null
     return isInstalled(name, file) ? null : 'users do not have it installed'
   }
 }

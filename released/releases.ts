@@ -18,6 +18,9 @@ export interface Release extends StoredFiles {
   readonly inputs: InputFiles
 }
 
+/** The commit of the latest release, which has passed the full tier of CI. */
+export const releaseCommit = '1ead7ad'
+
 /** The releases from before there were version numbers, oldest first. They are named after their commits. */
 const unnumberedReleases: readonly string[] = ['4ef28b0', '17b6742', '319a15b']
 

@@ -35,6 +35,8 @@ jobs:
       options: --init
     env:
       SCREENSHOTS: /tmp/screenshots
+      # This is empty for a push, whose previous commit may have failed the gate.
+      GATE_BASE: ${{ github.event.pull_request.base.sha }}
     steps:
       - uses: actions/checkout@v4
         with:

@@ -302,12 +302,16 @@ for (const product of Object.keys(redisProducts))
     it.each([
       ['reads and writes', 'INCR'],
       ['locks', 'locks with a token'],
-    ])('finds the lost update of a service that %s, repeats it on another server, and passes the one with %s', async (bug, fix) => {
-      const error = await checkCluster({ ...describeService(locate(0), bug), runs: 2000 }).catch((thrown) => thrown)
-      expect(error.message).toMatch(/linearizable.*SET n/s)
-      expect(await connect(locate(0)).dbsize()).toBe(0)
-      const replayed = await checkCluster({ ...describeService('redis', bug), replay: error.replay }).catch((thrown) => thrown)
-      expect(replayed).toMatchObject({ runs: 1, message: error.message })
-      expect(await checkCluster({ ...describeService(locate(0), fix), runs: 100 })).toMatchObject({ warnings: [], untested: [] })
-    })
+    ])(
+      'finds the lost update of a service that %s, repeats it on another server, and passes the one with %s',
+      { tags: 'smoke' },
+      async (bug, fix) => {
+        const error = await checkCluster({ ...describeService(locate(0), bug), runs: 2000 }).catch((thrown) => thrown)
+        expect(error.message).toMatch(/linearizable.*SET n/s)
+        expect(await connect(locate(0)).dbsize()).toBe(0)
+        const replayed = await checkCluster({ ...describeService('redis', bug), replay: error.replay }).catch((thrown) => thrown)
+        expect(replayed).toMatchObject({ runs: 1, message: error.message })
+        expect(await checkCluster({ ...describeService(locate(0), fix), runs: 100 })).toMatchObject({ warnings: [], untested: [] })
+      },
+    )
   })
