@@ -1,5 +1,9 @@
 /** Leaves out the tests that `--tags-filter` does not select. Vitest would report them as skipped, which should mean that something is missing. */
 import { type RunnerTestFile, type RunnerTestSuite, TestRunner } from 'vitest'
+import { omitSourceMaps } from './vitest.source-maps.ts'
+
+// A worker loads its runner once, and before any other module.
+omitSourceMaps()
 
 export default class SelectingRunner extends TestRunner {
   /** Vitest assigns a function that sends the tests to the reporters. It has no hook between collecting and sending them. */
