@@ -58,6 +58,15 @@ it('translate keeps the edits of a block in a copy, which a second run does not 
   expect(readFileSync(join(dirname(path), 'Shop.old'), 'utf8')).toBe(edited)
 })
 
+it('translate replaces no earlier copy when the algorithm changes again', async () => {
+  const edited = shop.replace('vars ==', 'Mine == TRUE\nvars ==')
+  const path = writeShop(edited)
+  await runCli(['translate', path])
+  writeFileSync(path, broken)
+  expect((await runCli(['translate', path])).stdout).toContain('the previous file is Shop.2.old')
+  expect(['Shop.old', 'Shop.2.old'].map((name) => readFileSync(join(dirname(path), name), 'utf8'))).toEqual([edited, broken])
+})
+
 it('translate keeps a symbolic link and the permissions', async () => {
   const path = writeShop(broken)
   const link = join(dirname(path), 'Link.tla')

@@ -19,7 +19,7 @@ import { algorithmError } from './tree.ts'
  * Replaces or adds the translation block of a file atomically. All other bytes, the encoding, the permissions and any symbolic link stay
  * as they are. New lines end like the one before them.
  *
- * A block may have been edited by hand, so the file is first copied to `NAME.old`, as `pcal.trans` does.
+ * A block may have been edited by hand, so the file is first copied; see `backUp`.
  *
  * @returns the path of that copy, if there was a block, and whether the file has changed
  * @throws UserError if the file has no valid algorithm, or cannot be written
@@ -38,16 +38,31 @@ export function writeTranslation(path: string): { readonly hasChanged: boolean; 
   const encoded = Buffer.from(text, encoding === 'utf-8' ? 'utf8' : 'utf16le')
   if (encoding === 'utf-16be') encoded.swap16()
   if (encoded.equals(bytes)) return { hasChanged: false }
-  const backup = count > 0 ? `${path.replace(/\.tla$/, '')}.old` : undefined
   try {
     // A rename would also replace a file that is read-only.
     accessSync(path, constants.W_OK)
-    if (backup !== undefined) copyFileSync(path, backup)
+    const backup = count > 0 ? { backup: backUp(path) } : {}
     writeFileAtomically(path, encoded, { flush: true })
+    return { hasChanged: true, ...backup }
   } catch (error) {
     throw new UserError('bad-file', `${path}: cannot be written (${(error as Error).message}); check it with --retranslate instead`)
   }
-  return { hasChanged: true, ...(backup !== undefined && { backup }) }
+}
+
+/**
+ * Copies a file to the first free path among `NAME.old`, `NAME.2.old` and so on, and returns that path. An earlier copy may be the only one
+ * of an edit, so none is replaced.
+ */
+function backUp(path: string): string {
+  for (let number = 1; ; number++) {
+    const backup = `${path.replace(/\.tla$/, '')}${number === 1 ? '' : `.${number}`}.old`
+    try {
+      copyFileSync(path, backup, constants.COPYFILE_EXCL)
+      return backup
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
+    }
+  }
 }
 
 /** An edit of a file: the `count` lines from the 0-based index `start` are replaced. */
