@@ -139,7 +139,7 @@ const kinds = {
   'initial-states-only': {
     of: 'TLA+ specifications',
     subject: 'PROPERTY',
-    when: 'a PROPERTY is a state predicate, which only the initial states must satisfy, and its name does not contain `Init`',
+    when: 'a PROPERTY is a state predicate, which only the initial states must satisfy, and it is not the initial predicate of a specification',
     remedy: 'List it under INVARIANT to check it in all states.',
   },
   'stale-translation': {

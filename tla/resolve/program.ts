@@ -7,6 +7,7 @@ import { placeText } from '../syntax/tokens.ts'
 import { type Expression, type Module, nameExpression, type SourcePlace } from '../syntax/tree.ts'
 import type { GlobalDefinition } from './declarations.ts'
 import { countArguments } from './expressions.ts'
+import { isInitialPredicate } from './initial-predicates.ts'
 import { LevelChecker, TlaLevel } from './levels.ts'
 import { type ModuleFile, ModuleResolver, type ReadModule } from './modules.ts'
 import { applyOverrides, findNamed } from './overrides.ts'
@@ -60,7 +61,10 @@ export function resolveProgram(source: SpecificationSource, configuration: TlcCo
       )
     return nameExpression(place, id)
   }
-  checkFormulaLevels(configuration, (name) => ({ ...reference(name), level: levels.of(reference(name)).level }), diagnostics)
+  const { init, next } = configuration
+  const isInitial = (name: string): boolean =>
+    isInitialPredicate(reference(name), globals, init === null || next === null ? [] : [[reference(init), reference(next)]])
+  checkFormulaLevels(configuration, (name) => ({ ...reference(name), level: levels.of(reference(name)).level }), isInitial, diagnostics)
   const definitions = new Map(globals)
   for (const operator of levels.implicitlyRecursive) definitions.set(operator.name, { ...operator, isRecursive: true })
   const variables = [...root.parameters].flatMap(({ kind, id }) => (kind === 'variable' ? [id] : []))
@@ -72,6 +76,7 @@ export function resolveProgram(source: SpecificationSource, configuration: TlcCo
 function checkFormulaLevels(
   { init, next, view, symmetry, invariants, constraints, actionConstraints, properties }: TlcConfiguration,
   describe: (name: string) => { readonly place: SourcePlace; readonly level: TlaLevel },
+  isInitial: (name: string) => boolean,
   diagnostics: Diagnostics,
 ): void {
   const limits: readonly (readonly [statement: string, names: readonly (string | null)[], limit: TlaLevel, remedy: string])[] = [
@@ -94,7 +99,7 @@ function checkFormulaLevels(
     const { place, level } = describe(name)
     if (level === TlaLevel.action) throw failure(place, `PROPERTY ${name} is an action; to check it in every step, write [][${name}]_vars`)
     // An initial predicate, as of a refined specification, is meant for the initial states.
-    if (level === TlaLevel.state && !/init/i.test(name)) {
+    if (level === TlaLevel.state && !isInitial(name)) {
       const cause = `${placeText(place)}: PROPERTY ${name} is a state predicate, so it is checked in the initial states only.`
       diagnostics.addGap(createGap('initial-states-only', { subject: name, cause }))
     }

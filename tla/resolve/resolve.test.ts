@@ -183,11 +183,26 @@ ASSUME Both(W!Inside)`)
   })
 })
 
-it('has a gap for a state predicate as a PROPERTY, unless it is an initial predicate', () => {
-  const body = "VARIABLE x\nInit == x = 0\nNext == x' = 1\nZero == x = 0\nOtherInit == x < 1"
-  expect(run(body, 'INIT Init NEXT Next PROPERTY Zero')).toMatchObject({
-    verdict: 'inconclusive',
-    gaps: [{ name: 'initial-states-only:Zero' }],
+describe('a state predicate as a PROPERTY', () => {
+  const check = (definitions: string, property: string) =>
+    run(`VARIABLE x\nInit == x = 0\nNext == x' = 1\n${definitions}`, `INIT Init NEXT Next PROPERTY ${property}`)
+
+  it.each([
+    ['Zero', 'Zero == x = 0'],
+    ['FiniteQueue', 'FiniteQueue == x < 1'],
+    ['OtherInit', 'OtherInit == x < 1'],
+    ['Inv', 'Inv == x < 1\nInductive == Inv /\\ [][Next]_x'],
+  ])('is a gap if it begins no specification of its own, like %s', (name, definitions) => {
+    expect(check(definitions, name)).toMatchObject({ verdict: 'inconclusive', gaps: [{ name: `initial-states-only:${name}` }] })
   })
-  expect(run(body, 'INIT Init NEXT Next PROPERTY OtherInit')).toMatchObject({ verdict: 'holds', warnings: [] })
+
+  it.each([
+    ['the module', "Start == x < 1\nCoarse == Start /\\ [][x' > x]_x /\\ WF_x(Next)"],
+    [
+      'an instance',
+      "---- MODULE Coarse ----\nVARIABLE y\nLow == y < 1\nSpec == Low /\\ [][y' > y]_y\n====\nC == INSTANCE Coarse WITH y <- x\nStart == C!Low",
+    ],
+  ])('is no gap if it is the initial predicate of a specification of %s', (_, definitions) => {
+    expect(check(definitions, 'Start')).toMatchObject({ verdict: 'holds', gaps: [], warnings: [] })
+  })
 })
