@@ -19,7 +19,9 @@
  * @module
  */
 
+import type { Untyped } from '../cluster/disk.ts'
 import {
+  type ClusterModuleOptions,
   type ClusterOptions,
   type ClusterProgramOptions,
   type ClusterResult,
@@ -38,7 +40,7 @@ import { createClusterError, createStepLocator } from './clusters/drawing.ts'
 import { createHost, type DriverOption, type GivenOptions, type MaelstromOption } from './clusters/host.ts'
 
 export type { ClusterConsistency } from '../cluster/consistency-options.ts'
-export type { ClusterNodeContext, ClusterOptions, ClusterProgramOptions, ClusterResult } from '../cluster/options.ts'
+export type { ClusterModuleOptions, ClusterNodeContext, ClusterOptions, ClusterProgramOptions, ClusterResult } from '../cluster/options.ts'
 export { ClusterError } from '../cluster/report.ts'
 
 /**
@@ -49,7 +51,7 @@ export { ClusterError } from '../cluster/report.ts'
  * @throws UserError if an option is invalid, a call never succeeds, or the nodes do nothing, use real I/O or are not deterministic
  * @example
  * await checkCluster({
- *   start: ({ id, peers, send, onMessage, disk }) => new MyNode(id, peers, send, onMessage, disk),
+ *   start: './my-node.js', // export default class MyNode { constructor({ id, peers, send, onMessage, disk }) { … } }
  *   calls: { add: (node, uniqueValue) => node.add(uniqueValue), read: (node) => node.items() },
  *   consistency: { spec: growOnlySet, levels: ['eventual', 'read-your-writes'] },
  *   always: { oneLeader: (nodes) => nodes.filter((node) => node.leads()).length <= 1 },
@@ -58,6 +60,7 @@ export { ClusterError } from '../cluster/report.ts'
 export function checkCluster(options: SharedClusterOptions<DriverNode> & DriverOption): Promise<ClusterResult>
 export function checkCluster(options: SharedClusterOptions<MaelstromNode> & MaelstromOption): Promise<ClusterResult>
 export function checkCluster<Name extends string>(options: ClusterProgramOptions<Name>): Promise<ClusterResult>
+export function checkCluster<Node = Untyped>(options: ClusterModuleOptions<Node>): Promise<ClusterResult>
 export function checkCluster<Node>(options: ClusterOptions<Node>): Promise<ClusterResult>
 export async function checkCluster(given: object): Promise<ClusterResult> {
   const options: GivenOptions = { ...given }

@@ -1,6 +1,6 @@
 /**
- * Finds shared state that cannot be isolated: that inside a library's object, a large variable or one that only `beforeRun` fills, and any
- * on a runtime without an inspector.
+ * Finds the shared state of a function `start` by its effects, wherever it is kept: in a library's object, on `globalThis`, in a large
+ * variable or one that only `beforeRun` fills, or in any variable on a runtime without an inspector.
  *
  * Such state outlives a run, so a plan is executed several times. If nothing resets the state, only the first execution differs, since the
  * others find their data in place. If `beforeRun` resets it, an execution without `beforeRun` differs where the others agree. The values of
@@ -12,9 +12,9 @@ import type { PropertyProbe } from './property-probe.ts'
 
 /** The state that the nodes may share unseen. */
 export interface HiddenState {
-  /** The variables that may hold it. The list is empty if variables cannot be read. */
+  /** The variables that may hold it. The list is empty if none is known. */
   readonly names: readonly string[]
-  /** Returns whether `beforeRun` can be left out: it resets this state, and no library's object that stands in for a server. */
+  /** Returns whether `beforeRun` can be left out: it resets no library's object that fakes a server. */
   canSkipReset(): boolean
   /** Saves the other variables that `beforeRun` reaches, and returns a function that restores them. */
   saveOthers(): () => void
@@ -39,7 +39,7 @@ export const hiddenStateLimits = { plans: 8, events: 5000 } as const
 
 /**
  * Call it before any other run, which would fill the state that nothing resets.
- * @param hasPlan returns whether the check's budget allows the plan with an index
+ * @param hasPlan returns whether the check has a run with an index
  */
 export async function findHiddenState(
   state: HiddenState,
@@ -56,7 +56,8 @@ export async function findHiddenState(
     for (let [index, events] = [0, 0]; index < hiddenStateLimits.plans && events < hiddenStateLimits.events && hasPlan(index); index++) {
       const [first, second] = [await execute(index, reset), await execute(index, reset)]
       if (!isSame(first, second) && isSame(second, await execute(index, reset))) return [describe(state)]
-      if (state.canSkipReset() && isOutlier(await execute(index, restoreOthers), first, second)) return [describe(state)]
+      if (beforeRun !== undefined && state.canSkipReset() && isOutlier(await execute(index, restoreOthers), first, second))
+        return [describe(state)]
       events += 3 * first.events
     }
     return []
@@ -77,6 +78,6 @@ function isOutlier({ steps, probe }: Execution, one: Execution, other: Execution
 }
 
 function describe({ names }: HiddenState): Gap {
-  const place = names.length === 0 ? 'in a variable that only Node can name' : `probably in ${names.join(' or ')}`
+  const place = names.length === 0 ? 'such as a global variable or one of a module' : `probably in ${names.join(' or ')}`
   return createGap('shared-state', { cause: `All nodes share state that survives their crashes and affects what they do, ${place}.` })
 }

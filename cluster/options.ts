@@ -17,7 +17,7 @@ import { selectableFaults } from './engine/plan.ts'
 import type { RunSample } from './engine/sample.ts'
 import type { ClusterFiles } from './files/cluster-files.ts'
 import { type ClusterModelOptions, validateModelOptions } from './model-options.ts'
-import { type ClusterProgram, listRoles, validatePrograms } from './programs/options.ts'
+import { type ClusterProgram, entryRule, listRoles, validatePrograms } from './programs/options.ts'
 
 /** The identity, network and storage of a node, passed to each `start`. */
 export interface ClusterNodeContext {
@@ -135,16 +135,25 @@ export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'error
   readonly quiet?: boolean
 }
 
-/** The options for nodes that are objects in this process. */
+/** The options for nodes that a function creates. They share the variables of their modules. */
 export interface ClusterOptions<Node> extends SharedClusterOptions<NoInfer<Node>> {
   /** Creates a node. It is called again, with the same disk, after each crash. */
   readonly start: (context: ClusterNodeContext) => Node | Promise<Node>
-  /** Called once, before all runs. Import a library here if it saves `Date.now`, timers or `crypto` functions, or use `programs`. */
+  /** Called once, before all runs. Import a library here if it saves `Date.now`, timers or `crypto` functions, or let `start` name a module. */
   readonly load?: () => unknown
   /** Adds a fault that sets a node's `Date` up to this far ahead or behind for a while. */
   readonly clockSkewMs?: number
   /** Lets a crash lose the writes that no `disk.sync()` has followed, and lose or tear a program's unsynced changes to files. */
   readonly loseUnsyncedWrites?: boolean
+}
+
+/** The options for nodes that load their own copies of a module, and again after each crash. */
+export interface ClusterModuleOptions<Node = Untyped> extends Omit<ClusterOptions<Node>, 'start'> {
+  /**
+   * The module, relative to the test file or else to the working directory. Its default export is a class or a function that gets a
+   * `ClusterNodeContext`, and creates the node.
+   */
+  readonly start: string | URL
 }
 
 /** The nodes that are up, as the exports of their entries. A program's name selects its own, as in `nodes.orders`. */
@@ -186,7 +195,10 @@ export interface ClusterResult extends Readonly<RunSample>, SharedCheckResult {
   readonly untested: readonly string[]
 }
 
-export type AnyClusterOptions = Partial<Omit<ClusterOptions<unknown>, 'calls'> & Pick<ClusterProgramOptions, 'programs' | 'calls'>>
+export type AnyClusterOptions = Partial<Omit<ClusterOptions<unknown>, 'calls' | 'start'> & Pick<ClusterProgramOptions, 'programs' | 'calls'>> & {
+  /** The function, or the location of the module, which may also be a path. */
+  readonly start?: ClusterOptions<unknown>['start'] | URL
+}
 
 const maxNodes = 64
 const isRecord = (value: unknown): value is object => typeof value === 'object' && value !== null && !Array.isArray(value)
@@ -201,7 +213,7 @@ const rules: OptionRules<AnyClusterOptions> & { readonly driver: true; readonly 
   driver: true,
   maelstrom: true,
   programs: { expected: 'an object of named programs', fits: isRecord },
-  start: functionRule,
+  start: { expected: 'the path of a module, or a function', fits: (value) => isFunction(value) || entryRule.fits(value) },
   load: functionRule,
   clockSkewMs: countRule,
   loseUnsyncedWrites: booleanRule,

@@ -192,8 +192,8 @@ describe('a pass', () => {
   it('is refused if runs depend on earlier ones, unless beforeRun resets that state', async () => {
     let delayMs = 0
     const start = () => setTimeout(() => {}, ++delayMs)
-    await expect(checkBriefly({ start })).rejects.toThrow(/a run does not repeat.*timeout of 1 ms.*timeout of/)
-    expect((await checkBriefly({ start, beforeRun: () => (delayMs = 0) })).runs).toBe(30)
+    await expect(checkBriefly({ start })).rejects.toThrow(/a run does not repeat.*timeout of \d+ ms.*timeout of/)
+    expect((await checkBriefly({ start, beforeRun: () => (delayMs = 0), accept: ['shared-state'] })).runs).toBe(30)
   })
 
   it('says if busy but healthy nodes reach maxEvents', async () => {
@@ -343,7 +343,10 @@ describe('the default time limit', () => {
     let nowMs = 0
     vi.spyOn(clock, 'now').mockImplementation(() => nowMs)
     onTestFinished(() => void vi.restoreAllMocks())
-    return checkCluster({ ...options, beforeRun: () => (nowMs += runMs), ...more }).finally(() => expect(nowMs).toBeLessThanOrEqual(50_000))
+    // The probe for shared state comes first, and takes no time here.
+    let probeRuns = 16
+    const beforeRun = () => (nowMs += probeRuns-- > 0 ? 0 : runMs)
+    return checkCluster({ ...options, beforeRun, ...more }).finally(() => expect(nowMs).toBeLessThanOrEqual(50_000))
   }
 
   it('stops the search after 30 s, or later at 100 runs', async () => {

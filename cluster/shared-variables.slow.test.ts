@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { keyValue } from '../properties/index.ts'
 import { checkBriefly } from './testing/check.ts'
 import { createProject } from './testing/project.ts'
@@ -90,6 +90,8 @@ it.each([
   'let db; export const start = () => service.start(db), beforeRun = () => service.configure((db = new Map()))',
   `class Db { rows = new Map(); get(key) { return this.rows.get(key) } set(key, value) { this.rows.set(key, value) } }
   export const start = () => service.start(), beforeRun = () => service.configure(new Db())`,
+  `const rows = new URLSearchParams(), db = { set: (key, value) => rows.set(key, value), get: (key) => JSON.parse(rows.get(key)) }
+  export const start = () => service.start(db), beforeRun = () => [...rows.keys()].forEach((key) => rows.delete(key))`,
 ])('passes if the nodes share a database of the test: %s', async (test) => {
   const service = `const settings = {}
     export const configure = (db) => { settings.db = db }
@@ -97,8 +99,19 @@ it.each([
   await checkBriefly({ ...(await load(service, `${mapCalls}; ${test}`)), consistency })
 })
 
-it('passes if the nodes share the variable of a fake', async () => {
-  await checkBriefly({ ...(await load(withMap, ofMap, 'fake-db.mjs')), consistency })
+it.each([
+  ['fake-db.mjs', 'store'],
+  ['cart-helpers.mjs', 'store'],
+  ['service.mjs', 'ticketStubs'],
+])('has a gap whatever the names of the file and the variable: %s, %s', async (file, name) => {
+  const options = { ...(await load(withMap.replaceAll('store', name), ofMap, file)), consistency }
+  await expect(checkBriefly(options)).rejects.toThrow(`All nodes share the variable ${name}`)
+})
+
+it('has a gap if nodes share a property of globalThis', async () => {
+  onTestFinished(() => void Reflect.deleteProperty(globalThis, 'sharedRows'))
+  const service = withMap.replace('const store = new Map()', '').replaceAll('store.', ' (globalThis.sharedRows ??= new Map()).')
+  await expect(checkBriefly({ ...(await load(service)), consistency })).rejects.toThrow('the gap shared-state')
 })
 
 it('passes if the nodes record into a variable that a property reaches', async () => {

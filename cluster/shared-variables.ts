@@ -1,15 +1,16 @@
 /**
- * Finds the variables through which the nodes of `start` share state that real processes would not, such as a `Map` at module level.
+ * Finds the variables through which the nodes of a function `start` share state that real processes would not, such as a module's `Map`.
  *
  * A variable that changes is harmless by itself, as a cache or a counter is. After a pass, some runs are therefore repeated in **isolation**,
  * where each life of a node has its own values of such variables. A variable matters if a property is violated only then.
  *
- * The variables of the test, and those that its properties reach, are shared on purpose: they hold records, or stand in for a server.
+ * The variables of the test, and those that its properties reach, are shared on purpose: they hold records, or fake a server.
  */
 
 import { type Accessor, type Closure, ClosureInspector } from '../core/closures.ts'
 import { createGap, type Gap } from '../core/gaps.ts'
 import { type OpaqueVariable, type OuterVariable, OuterVariables, type SavedValue, type Values } from '../core/outer-variables.ts'
+import { isUserFile } from '../core/package-folders.ts'
 import type { Patches } from '../runtime/patches.ts'
 import type { Incarnation } from './engine/simulator.ts'
 import type { HiddenState } from './hidden-state.ts'
@@ -21,9 +22,6 @@ export type Isolation = (node: Incarnation) => void
 /** Makes the run with an index, and returns the property that it violates, if any, with the number of its events. */
 type IsolatedRun = (index: number, isolation: Isolation) => Promise<readonly [violated: string | undefined, events: number]>
 
-/** Matches the URL of a file that is named like test code, or whose folder is. */
-const testFile = /(mock|fake|stub|fixture|helper|\btest|\bspec\b)[^/]*$|\/_*(mock|fake|stub|fixture|test|testing)s?_*\/[^/]*$/i
-const standInName = /mock|fake|stub/i
 /** The number of members whose exchange takes as long as an event. */
 const membersPerEvent = 10
 
@@ -39,9 +37,9 @@ export class SharedVariables {
   /** The variables that cannot be isolated, and are not shared on purpose. */
   readonly #opaque: readonly OpaqueVariable[]
 
-  /** Saves the variables that the nodes reach. Returns `undefined` for other nodes than objects, and on a runtime without an inspector. */
+  /** Saves the variables that the nodes reach. Returns `undefined` unless `start` is a function, and on a runtime without an inspector. */
   static watch(options: AnyClusterOptions, patches: Patches): SharedVariables | undefined {
-    const inspector = options.start && ClosureInspector.open()
+    const inspector = typeof options.start === 'function' && ClosureInspector.open()
     if (!inspector) return undefined
     patches.onRestore(() => inspector.close())
     return new SharedVariables(options, inspector)
@@ -55,33 +53,32 @@ export class SharedVariables {
     this.#variables = new OuterVariables(inspector, [...callers, start])
     const observed = new OuterVariables(inspector, properties)
     const isIntended = ({ name, holder }: OuterVariable | OpaqueVariable, value: unknown): boolean =>
-      standInName.test(name) ||
       observed.all.some((other) => other.name === name && other.initial.value === value) ||
       observed.opaque.some((other) => other.value === value) ||
       this.#isTestCode(typeof value === 'function' ? (value as Closure) : holder)
     this.#intended = [...observed.all, ...this.#variables.all.filter((variable) => isIntended(variable, variable.initial.value))]
     this.#unchanged = new Set(this.#variables.all.filter((variable) => !this.#intended.includes(variable)))
     const { opaque } = this.#variables
-    const standIns = opaque.filter((variable) => isIntended(variable, variable.value))
-    this.#opaque = opaque.filter(({ value }) => !standIns.some((other) => other.value === value))
+    const fakes = opaque.filter((variable) => isIntended(variable, variable.value))
+    this.#opaque = opaque.filter(({ value }) => !fakes.some((other) => other.value === value))
   }
 
-  /** Returns `undefined` if every variable can be isolated. */
-  openHiddenState({ beforeRun }: AnyClusterOptions): HiddenState | undefined {
-    const reached = new OuterVariables(this.#inspector, [beforeRun])
+  openHiddenState({ beforeRun }: AnyClusterOptions): HiddenState {
+    const isExamined = (url: string): boolean => this.#testUrls.has(url) || isUserFile(url)
+    const findReached = (): OuterVariables => new OuterVariables(this.#inspector, [beforeRun], undefined, undefined, isExamined)
+    const reached = findReached()
     const created = new Set(reached.all.filter((variable) => this.#isCreatedLater(variable)).map(({ name }) => name))
-    if (this.#opaque.length + created.size === 0) return undefined
     const others = reached.all.filter(({ name }) => !created.has(name))
     const [accessors, stop] = this.#inspector.collectAccessors(others.filter(({ isAssigned }) => isAssigned))
     const isSuspect = ({ name, value }: OpaqueVariable): boolean => created.has(name) || this.#opaque.some((other) => other.value === value)
-    // The variables are read again, since a stand-in may exist only after `beforeRun`. That may also have given a suspect a new object.
-    const hasStandIn = (): boolean =>
-      new OuterVariables(this.#inspector, [beforeRun]).opaque.some(
+    // The variables are read again, since a fake may exist only after `beforeRun`. That may also have given a suspect a new object.
+    const hasFake = (): boolean =>
+      findReached().opaque.some(
         (variable) => !isSuspect(variable) && !reached.opaque.some((other) => other.name === variable.name && isSuspect(other)),
       )
     return {
       names: [...new Set([...this.#opaque.map(({ name }) => name), ...created])],
-      canSkipReset: () => created.size + reached.opaque.length > 0 && !hasStandIn(),
+      canSkipReset: () => !hasFake(),
       saveOthers() {
         const values = reached.save(others)
         return () => {
@@ -94,7 +91,7 @@ export class SharedVariables {
 
   /** Returns whether a variable is still empty, and the application assigns it an object of its own, as in `store ??= new Cache()`. */
   #isCreatedLater({ name, holder, initial }: OuterVariable): boolean {
-    if ((initial.value ?? null) !== null || standInName.test(name) || this.#isTestCode(holder)) return false
+    if ((initial.value ?? null) !== null || this.#isTestCode(holder)) return false
     return new RegExp(`\\b${name.replaceAll('$', '\\$')}\\s*[?|]*=\\s*(/\\*.*?\\*/\\s*)?(new\\b|[{[]|[\\w$.]*\\()`).test(String(holder))
   }
 
@@ -178,7 +175,6 @@ export class SharedVariables {
   }
 
   #isTestCode(f: Closure): boolean {
-    const url = this.#inspector.findScriptUrl(f)
-    return this.#testUrls.has(url) || testFile.test(url)
+    return this.#testUrls.has(this.#inspector.findScriptUrl(f))
   }
 }

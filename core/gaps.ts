@@ -286,13 +286,13 @@ const kinds = {
   'shared-variable': {
     of: 'Clusters',
     subject: 'NAME',
-    when: 'the nodes of `start` share a variable of their modules, and a property is violated if each node has its own',
-    remedy: 'Create that state in start, or run the nodes as programs. Accept this gap if the variable stands in for a server.',
+    when: 'the nodes of a function `start` share a variable of their modules, and a property is violated if each node has its own',
+    remedy: 'Give start the path of a module, so that each node has its own variables. Accept this gap if the variable fakes a server.',
   },
   'shared-state': {
     of: 'Clusters',
-    when: "the nodes of `start` behave differently after an earlier run, because of state in a library's object or, on Bun and Deno, in any variable",
-    remedy: 'Create that state in start, or run the nodes as programs on Node. Accept this gap if the state stands in for a server.',
+    when: "the nodes of a function `start` behave differently after an earlier run, as they do with state on `globalThis` or in a library's object",
+    remedy: 'Give start the path of a module, on Node, or create that state in start. Accept this gap if the state fakes a server.',
   },
   'unsynced-commits': {
     of: 'Clusters',

@@ -15,7 +15,7 @@ export interface OuterVariable {
   readonly initial: SavedValue
 }
 
-/** A variable with state that cannot be saved, because it reaches an object of a library or is too large. */
+/** A variable with state that cannot be saved, because it reaches an object of a library or of Node, or is too large. */
 export interface OpaqueVariable {
   readonly name: string
   readonly holder: Closure
@@ -28,7 +28,7 @@ export interface SavedValue {
   readonly contents: ReadonlyMap<object, Contents>
   /** The number of members in `contents`. */
   readonly size: number
-  /** Whether the value also reaches an object of a library, which `contents` lacks. */
+  /** Whether the value also reaches an object of a library or of Node, which `contents` lacks. */
   readonly isPartial: boolean
 }
 
@@ -61,17 +61,21 @@ export class OuterVariables {
   readonly opaque: readonly OpaqueVariable[]
   readonly #inspector: ClosureInspector
   readonly #ignored: object | undefined
+  readonly #isUserFile: (url: string) => boolean
 
   /**
    * @param onFunction receives the source of each of the user's functions, and the values of the outer variables that it names
    * @param ignored an object that is never saved
+   * @param isExamined returns whether the functions of a script are the user's
    */
   constructor(
     inspector: ClosureInspector,
     roots: Iterable<unknown>,
     onFunction?: (source: string, named: ReadonlyMap<string, unknown>) => void,
     ignored?: object,
+    isExamined: (url: string) => boolean = isUserFile,
   ) {
+    this.#isUserFile = isExamined
     this.#ignored = ignored
     this.#inspector = inspector
     const functions = new Set([...roots].filter(isClosure))
@@ -155,7 +159,7 @@ export class OuterVariables {
 
   /** Returns whether a function is defined in a user's file, and not in a library, in Node or in this package. */
   #isUserCode(f: Closure): boolean {
-    return isUserFile(this.#inspector.findScriptUrl(f))
+    return this.#isUserFile(this.#inspector.findScriptUrl(f))
   }
 
   #isLibraryCode(value: unknown): boolean {
@@ -188,7 +192,7 @@ export class OuterVariables {
       const owner: unknown = isClosure(object) ? object : Object.getPrototypeOf(object)?.constructor
       const isOwn = isClosure(owner) && this.#isUserCode(owner)
       if (isOwn) for (const method of listMethods(owner)) functions.add(method)
-      isPartial ||= !isClosure(object) && this.#isLibraryCode(owner)
+      isPartial ||= !isOwn && !isClosure(object) && (this.#isLibraryCode(owner) || hasNativeState(object, owner))
       if (!isOwn && !isBuiltInContainer(object, owner)) continue
       const isPrivate = isOwn && hasPrivateMembers(owner)
       const fields = isPrivate ? this.#inspector.readPrivateFields(object) : null
@@ -246,6 +250,11 @@ function hasPrivateMembers(owner: Closure): boolean {
 function isBuiltInContainer(object: object, owner: unknown): boolean {
   if (isClosure(object) || isModule(object) || object === globalThis || object === process.env) return false
   return !isClosure(owner) || ['Object', 'Array', 'Map', 'Set'].includes(owner.name) || types.isTypedArray(object)
+}
+
+/** Returns whether an object is an instance of one of Node's classes, such as a database of `node:sqlite`, whose state cannot be read. */
+function hasNativeState(object: object, owner: unknown): boolean {
+  return isClosure(owner) && !isBuiltInContainer(object, owner) && !types.isRegExp(object) && !types.isDate(object)
 }
 
 function isModule(value: unknown): value is object {

@@ -277,6 +277,12 @@ it.skipIf(redisSkipNote !== '')(`the guide to locks gives the answers that it st
   project.runSection(deposed, 0, 0)
 })
 
+it('the guide to replicated services reproduces the bug of its Raft library, whose nodes load their own modules', () => {
+  const project = new TutorialProject('how-to/test-nodes.md')
+  project.save('raft.mjs', readFileSync(join(root, 'examples/raft-library/raft.mjs'), 'utf8'))
+  expect(project.runCommand('replay --on nodes.mjs --only vote-not-persisted', 1)).toContain('reproduced: electionSafety is violated')
+})
+
 it('the guide to replicated services finds a bug in each, and passes after their fixes', () => {
   const project = new TutorialProject('how-to/test-nodes.md')
   const bugs = {

@@ -46,7 +46,12 @@ async function createNodeHost(options: GivenOptions, callerFiles: readonly strin
   const { programs, start, driver, maelstrom, loseUnsyncedWrites = false } = options
   if ([programs, start, driver, maelstrom].filter(Boolean).length !== 1)
     throw badOption('checkCluster: the kind of node is unclear; give exactly one of programs, start, driver and maelstrom')
-  if (start) return { defaultRuns: 5000, start: (context) => start(context) }
+  if (typeof start === 'function') return { defaultRuns: 5000, start: (context) => start(context) }
+  const folders = [...callerFiles.map((file) => dirname(file.startsWith('file:') ? fileURLToPath(file) : file)), process.cwd()]
+  if (start) {
+    const { StartModuleHost } = await import('../../cluster/programs/start-module-host.ts')
+    return new StartModuleHost(start, folders)
+  }
   if (driver) {
     const { DriverHost } = await import('../../traces/drivers/driver-host.ts')
     return new DriverHost(typeof driver === 'string' ? { command: driver } : driver)
@@ -56,8 +61,7 @@ async function createNodeHost(options: GivenOptions, callerFiles: readonly strin
     return new MaelstromHost(typeof maelstrom === 'string' ? { bin: maelstrom } : maelstrom)
   }
   const { ProgramHost } = await import('../../cluster/programs/program-host.ts')
-  const folders = callerFiles.map((file) => dirname(file.startsWith('file:') ? fileURLToPath(file) : file))
-  const host = new ProgramHost(programs ?? {}, [...folders, process.cwd()], loseUnsyncedWrites, options.faults)
+  const host = new ProgramHost(programs ?? {}, folders, loseUnsyncedWrites, options.faults)
   await host.open()
   return host
 }

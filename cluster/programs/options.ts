@@ -41,11 +41,15 @@ export type ClusterPrograms = Readonly<Record<string, ClusterProgram>>
 
 const faultKinds: readonly string[] = [...selectableFaults, 'skew']
 
+export const entryRule: OptionRule = {
+  expected: 'a path or a file URL',
+  fits: (value) => typeof value === 'string' || Object(value).protocol === 'file:',
+}
 const codeRule: OptionRule = { expected: 'SQL or a function', fits: (value) => stringRule.fits(value) || functionRule.fits(value) }
 const serverMembers: readonly string[] = ['server', 'prepare', 'observe', 'spare']
 
 const rules: OptionRules<ClusterProgram> = {
-  entry: { expected: 'a path or a file URL', fits: (value) => typeof value === 'string' || Object(value).protocol === 'file:' },
+  entry: entryRule,
   count: countRule,
   graceMs: countRule,
   env: { expected: 'an object of strings, or a function that returns one', fits: (env) => typeof env === 'function' || isEnvironment(env) },

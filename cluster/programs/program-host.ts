@@ -1,8 +1,5 @@
 /** Runs ordinary Node.js programs and real databases as the nodes of a cluster. A node is the exports of its program's entry. */
 
-import { realpathSync } from 'node:fs'
-import { resolve } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { badOption } from '../../core/errors.ts'
 import { createGap, type Gap } from '../../core/gaps.ts'
 import { suggest } from '../../core/names.ts'
@@ -19,39 +16,28 @@ import { ServerNode } from '../servers/server-node.ts'
 import { simulateSqlite } from '../sqlite/simulated-sqlite.ts'
 import { bindBuiltinFunctions } from './builtin-functions.ts'
 import { Computations } from './computations.ts'
-import { ModuleCompiler } from './module-compiler.ts'
-import { ModuleRegistry } from './module-registry.ts'
+import { locateEntry, ModuleHost, type ProcessSettings } from './module-host.ts'
 import { type ClusterPrograms, isEnvironment, listRoles } from './options.ts'
-import { createEnvironment, ProcessStates } from './process-state.ts'
-import { findSource, isFile } from './resolve.ts'
-import { confineSubscriptions } from './subscriptions.ts'
+import { createEnvironment } from './process-state.ts'
 
-/** The settings of one node, and the modules that its starts share. */
-interface ProgramNode {
+interface ProgramNode extends ProcessSettings {
   readonly program: string
-  readonly entry: string | undefined
-  readonly environment: NodeJS.ProcessEnv
-  readonly args: readonly string[]
-  readonly isolate: readonly string[]
-  registry?: ModuleRegistry
 }
 
-export class ProgramHost implements NodeHost {
-  readonly defaultRuns: number = 5000
+export class ProgramHost extends ModuleHost implements NodeHost {
   readonly roles: readonly NodeRole[]
   readonly files: SimulatedFiles
   readonly #nodes: readonly ProgramNode[]
-  readonly #compiler: ModuleCompiler = new ModuleCompiler()
   readonly #gaps: Set<Gap> = new Set()
   readonly #programs: ClusterPrograms
   /** The nodes that stand for databases, by the names of their programs. */
   readonly #servers: Map<string, ServerNode> = new Map()
   #simulator: ClusterSimulator | undefined
   #computations!: Computations
-  #processes!: ProcessStates
 
   /** @param folders the folders in which to look for an entry, in order */
   constructor(programs: ClusterPrograms, folders: readonly string[], losesUnsyncedWrites: boolean, faults?: readonly ClusterFaultKind[]) {
+    super()
     this.#programs = programs
     this.files = new SimulatedFiles(losesUnsyncedWrites)
     this.roles = listRoles(programs, faults)
@@ -59,13 +45,9 @@ export class ProgramHost implements NodeHost {
       const { entry, env = {}, args = [], isolate = [] } = programs[program] ?? {}
       const variables = typeof env === 'function' ? env(id - this.roles.findIndex((role) => role.program === program)) : env
       if (!isEnvironment(variables)) throw badOption(`checkCluster: programs.${program}.env must return an object of strings`)
-      const file = entry === undefined ? undefined : locateEntry(program, entry, folders)
+      const file = entry === undefined ? undefined : locateEntry(`programs.${program}.entry`, entry, folders)
       return { program, entry: file, environment: createEnvironment(host, variables), args, isolate }
     })
-  }
-
-  get sharesPackages(): boolean {
-    return this.#nodes.some(({ registry }) => registry?.sharesPackages)
   }
 
   /** Starts and prepares the databases. Unless this throws, `close` must follow. */
@@ -83,32 +65,11 @@ export class ProgramHost implements NodeHost {
     await Promise.all([...this.#servers.values()].map(({ relay }) => relay.close()))
   }
 
-  async findStatefulPackage(differs: () => Promise<boolean | undefined>): Promise<string | undefined> {
-    if (!(await differs())) return undefined
-    const registries = this.#nodes.flatMap(({ registry }) => registry ?? [])
-    const names = [...new Set(registries.flatMap((registry) => registry.listSharedPackages()))]
-    // A run differs if the first `low` packages are discarded, and is not known to differ with the first `high`.
-    let [low, high] = [0, names.length + 1]
-    while (high - low > 1) {
-      const middle = (low + high) >> 1
-      for (const registry of registries) registry.suspects = names.slice(0, middle)
-      // The state changes with each execution, so a single match may be a coincidence.
-      const stillDiffers = (await differs()) || (await differs())
-      if (stillDiffers === undefined) [low, high] = [names.length, names.length + 1]
-      else if (stillDiffers) low = middle
-      else high = middle
-    }
-    for (const registry of registries) registry.discardPackage(names[low])
-    return names[low]
-  }
-
-  install(patches: Patches): void {
+  override install(patches: Patches): void {
     if (!probeHost().hasAsyncHooks) throw createHostRefusal('the option programs')
     // A missing import or a syntax error is not a failure of the system under test.
-    for (const [id, { entry }] of this.#nodes.entries()) if (entry !== undefined) this.#compiler.compile(entry).copyFor(id)
-    this.#compiler.mapStacks(patches)
-    this.#processes = new ProcessStates(patches)
-    confineSubscriptions(patches)
+    for (const [id, { entry }] of this.#nodes.entries()) if (entry !== undefined) this.compiler.compile(entry).copyFor(id)
+    super.install(patches)
     simulateSqlite(patches, this.files, this.#gaps)
     this.files.install(patches)
     bindBuiltinFunctions(patches)
@@ -124,21 +85,10 @@ export class ProgramHost implements NodeHost {
 
   start(_context: ClusterNodeContext, node: Incarnation, runOutside: RunOutside, isExact: boolean): unknown {
     const settings = this.#nodes[node.id] as ProgramNode
-    const { entry, environment, args, isolate } = settings
-    if (entry === undefined) {
-      this.#processes.start(node, environment, [])
-      const server = this.#servers.get(settings.program)
-      server?.start(node, runOutside)
-      return server?.view ?? {}
-    }
-    settings.registry ??= this.#createRegistry(node.id, entry, isolate)
-    const registry = isExact ? this.#createRegistry(node.id, entry, 'all') : settings.registry
-    this.#processes.start(node, environment, [entry, ...args], registry.globals)
-    return registry.start()
-  }
-
-  findCaller(): number | undefined {
-    return this.#compiler.scripts.findCaller()
+    const exports = this.startProcess(node, settings, isExact)
+    const server = this.#servers.get(settings.program)
+    server?.start(node, runOutside)
+    return server?.view ?? exports
   }
 
   finishEvent(): Promise<unknown> | undefined {
@@ -147,8 +97,8 @@ export class ProgramHost implements NodeHost {
     return work.some(Boolean) ? Promise.all(work) : undefined
   }
 
-  async endRun(): Promise<void> {
-    this.#processes.endRun()
+  override async endRun(): Promise<void> {
+    await super.endRun()
     this.files.throwIfRefused()
     const { recovery, isOver } = this.#simulator ?? {}
     if (!recovery?.isComplete || isOver) return
@@ -160,7 +110,7 @@ export class ProgramHost implements NodeHost {
   }
 
   listUnusedOptions(): string[] {
-    const loaded = this.#compiler.listPackages()
+    const loaded = this.compiler.listPackages()
     const warnings = this.#nodes.flatMap(({ program, isolate }) =>
       isolate
         .filter((name) => !loaded.includes(name))
@@ -172,17 +122,4 @@ export class ProgramHost implements NodeHost {
   listGaps(): Gap[] {
     return [...this.#gaps, ...[...this.#servers.values()].flatMap(({ relay }) => relay.clockGap ?? [])]
   }
-
-  #createRegistry(nodeId: number, entry: string, isolated: readonly string[] | 'all'): ModuleRegistry {
-    const divideGlobal = (name: PropertyKey): void => this.#processes.divideGlobal(name)
-    return new ModuleRegistry({ compiler: this.#compiler, nodeId, entry, isolated, divideGlobal })
-  }
-}
-
-function locateEntry(program: string, entry: string | URL, folders: readonly string[]): string {
-  const path = String(entry).startsWith('file:') ? fileURLToPath(entry) : String(entry)
-  const candidates = [...new Set(folders.map((folder) => resolve(folder, path)))]
-  const file = candidates.find(isFile) ?? findSource(candidates)
-  if (file === undefined) throw badOption(`checkCluster: programs.${program}.entry is not a file; there is no ${candidates.join(' or ')}`)
-  return realpathSync(file)
 }

@@ -20,6 +20,7 @@ export const mainNamesByPage: Readonly<Record<string, Readonly<Record<string, st
   cluster: {
     checkCluster: 'Runs your nodes under simulated crashes and network faults, and checks their properties.',
     ClusterOptions: 'Configures a check whose nodes are objects in the test process.',
+    ClusterModuleOptions: 'Configures a check whose nodes each load their own copy of a module.',
     ClusterProgramOptions: 'Configures a check whose nodes are Node.js programs.',
     ClusterNodeContext: 'Gives a node its identity, network and storage when it starts.',
     ClusterError: 'Reports a failing run, and how to replay it.',
