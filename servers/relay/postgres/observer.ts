@@ -17,6 +17,8 @@ const storedNamesQuery = `select lower(name) "name" from pg_namespace n join (se
 export class PostgresObserver {
   /** Whether anything may have been committed since the last query. */
   isStale = true
+  /** Whether a lock has kept the last query from reading. */
+  isBlocked = false
   readonly #database: ScratchDatabase
   readonly #context: string
   readonly #sql: string
@@ -60,7 +62,7 @@ export class PostgresObserver {
       getTypeParser: (type: number) => (type === int8Type ? parseLosslessJson : client.getTypeParser(type)),
     } as CustomTypesConfig
     this.#dateMs = dateMs
-    this.isStale = false
+    this.isStale = this.isBlocked = false
     try {
       const results = await client.query({ text: `${formatClockSetting(nowUs, nowUs)}; ${replaceClockKeywords(this.#sql)}`, types })
       this.#rows = ([results].flat().at(-1) as QueryResult).rows
@@ -68,7 +70,8 @@ export class PostgresObserver {
       this.#readsClock ??= await this.#mayReadClock(client)
     } catch (error) {
       const { code = '' } = error as NodeJS.ErrnoException
-      if (code === lockTimeoutCode) return this.#rows
+      this.isBlocked = code === lockTimeoutCode
+      if (this.isBlocked) return this.#rows
       if (!missingCodes.includes(code)) throw this.#explain(error)
       this.#rows = []
       if (this.#error !== null) this.#error = error

@@ -350,7 +350,7 @@ class PostgresRelay implements Relay, SessionHost {
   }
 
   #noteCommit(snapshot: string): void {
-    if (snapshot === 'same' || (snapshot !== 'unknown' && snapshot === this.#snapshot)) return
+    if (snapshot === 'same' || (snapshot !== 'unknown' && snapshot === this.#snapshot && !this.#observer?.isBlocked)) return
     this.#snapshot = snapshot
     this.#mayHaveNotified = true
     if (this.#observer !== undefined) this.#observer.isStale = true

@@ -48,6 +48,7 @@ export class MessageBatch implements RelayRequest {
   listTimeWords(): { readonly sql: string; readonly word: string; readonly probe: string }[] {
     const words = /'(now|today|tomorrow|yesterday)(\(\))?'/gi
     return this.executed.flatMap(({ statement: { sql, rewritten }, bind }) => {
+      if (!/now|today|tomorrow|yesterday/i.test(rewritten + (bind?.bytes.toString('latin1') ?? ''))) return []
       const values = bind === undefined ? [] : decodeParameters(bind.bytes)
       const filled = rewritten.replace(/\$(\d+)/g, (placeholder, n) => {
         const literal = `'${values[n - 1]}'`

@@ -178,7 +178,7 @@ export class PostgresSession {
     const hasSavepoint = mayUndo && isRevertible && status === 'T' && !batch.mentions(({ fitsSavepoint }) => !fitsSavepoint)
     const isUndoable = hasSavepoint || (isRevertible && status === 'I' && !batch.mentions(({ commitsEarly }) => commitsEarly))
     const commit = commitMs > 0 && isWhole && status === 'I' ? SlowCommit.plan(batch) : undefined
-    const isWatched = watchesCommits && isWhole && status === 'I' && !batch.mentions(({ mayOpen }) => mayOpen)
+    const isWatched = watchesCommits && isWhole && !batch.mentions(({ mayOpen, isEnd }) => (status === 'I' ? mayOpen : !isEnd))
     const watch = isWatched ? createQuery('select txid_current_snapshot()') : undefined
     const exchanges = this.#prelude
     if (runsStatement) {

@@ -22,6 +22,8 @@ export interface Statement {
   readonly forbidden: string | undefined
   /** Whether it is only `BEGIN`, `COMMIT` or `ROLLBACK`. */
   readonly isControl: boolean
+  /** Whether it is only `COMMIT` or `ROLLBACK`, without a savepoint or a chain, so that the session is idle afterwards. */
+  readonly isEnd: boolean
   /** Whether it may open a transaction or a copy, so that the session need not be idle afterwards. */
   readonly mayOpen: boolean
   /** Whether it can run inside a savepoint of the relay's. */
@@ -104,6 +106,7 @@ export function analyzeStatement(sql: string): Statement {
       ?.toUpperCase()
       .replace(/\s+/g, ' '),
     isControl: /^\s*(begin|commit|rollback)\b[^;]*;?\s*$/i.test(code),
+    isEnd: /^\s*(commit|rollback)[\s;]*$/i.test(code),
     mayOpen: /\b(begin|start|copy)\b/i.test(code),
     fitsSavepoint: !/(^|;)\s*(savepoint|release|rollback|abort|commit|end|set|copy)\b/i.test(code),
     commitsEarly: /;\s*(commit|end)\s*;\s*\S/i.test(code),

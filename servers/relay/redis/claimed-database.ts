@@ -5,6 +5,7 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { createRequire } from 'node:module'
 import { badOption, thrownText } from '../../../core/errors.ts'
+import { getOrMake } from '../../../core/get-or-make.ts'
 import { redact } from '../../../core/redact.ts'
 import { ProcessReaper } from '../../../io/reaper.ts'
 import { type RedisAddress, RedisConnection, redisFor } from '../../redis/redis-server.ts'
@@ -145,6 +146,11 @@ export class ClaimedDatabase {
   }
 }
 
+/** Libraries send the same long scripts on every connection. The limit is for programs that write their values into the text. */
+const digests = new Map<string, string>()
+const maxDigests = 1000
+
 export function digestScript(source: string): string {
-  return createHash('sha1').update(source, 'latin1').digest('hex')
+  if (digests.size === maxDigests) digests.clear()
+  return getOrMake(digests, source, () => createHash('sha1').update(source, 'latin1').digest('hex'))
 }
