@@ -11,7 +11,6 @@ import { StoredFile } from './stored-file.ts'
 export class FileDevice implements Storage {
   readonly root: StoredFile = StoredFile.createRoot()
   readonly journal: Journal
-  /** The absolute paths of the files and folders that the node has changed. */
   readonly changedPaths: Set<string> = new Set()
   readonly view: ClusterFiles = {
     read: (path) => this.#read('text', path, (volume) => volume.readFileSync(path, 'utf8') as string),

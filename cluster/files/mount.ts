@@ -18,6 +18,8 @@ import { type Edit, StoredFile } from './stored-file.ts'
 export interface Storage {
   readonly root: StoredFile
   readonly journal: Journal
+  /** The absolute paths of the files and folders that the node has changed. */
+  readonly changedPaths: ReadonlySet<string>
   allocateInode(): number
   /** Called with the absolute path of each file that a living node changes. */
   noteChange(path: string): void
@@ -67,6 +69,11 @@ export class Mount {
       node.pendingFileCalls--
       run()
     })
+  }
+
+  /** Returns whether any life of the node has changed the file at an absolute path in this run. */
+  hasChanged(path: string): boolean {
+    return this.#storage.changedPaths.has(path)
   }
 
   sync(fd: number): void {

@@ -6,6 +6,7 @@ import fs from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { types } from 'node:util'
+import { findPackageName } from '../../runtime/caller-files.ts'
 import type { Untyped } from '../disk.ts'
 import { createSystemError, loadMemfs } from './memfs.ts'
 import { isConsole, type Mount, syncFlag } from './mount.ts'
@@ -30,6 +31,7 @@ const delegated = [
   ...['write', 'ftruncate', 'copyFile', 'cp', 'rename', 'link', 'symlink', 'unlink'],
   ...['chmod', 'chown', 'utimes'].flatMap((name) => [name, `f${name}`, `l${name}`]),
 ]
+const readingOperations = ['access', 'exists', 'stat', 'lstat', 'fstat', 'realpath', 'readdir', 'readFile', 'open', 'read', 'close']
 const consolePaths: ReadonlyMap<unknown, number> = new Map([
   ['/dev/stdout', 1],
   ['/dev/stderr', 2],
@@ -76,9 +78,10 @@ export function runSync(mount: Mount, name: string, args: readonly unknown[]): u
   return step.value
 }
 
-/** Runs each system call of an operation as an event. After a crash, the callback is never called. */
+/** Runs each system call of an operation as an event, unless it is immediate. After a crash, the callback is never called. */
 export function runAsync(mount: Mount, name: string, args: readonly unknown[], callback: (error: unknown, result?: unknown) => void): void {
   const steps = listSteps(mount, name, args)
+  const proceed = isImmediate(mount, name, args) ? () => process.nextTick(advance) : () => mount.schedule(name, advance)
   const advance = (): void => {
     let step: IteratorResult<void>
     try {
@@ -87,10 +90,27 @@ export function runAsync(mount: Mount, name: string, args: readonly unknown[], c
       callback(error)
       return
     }
-    if (!step.done) mount.schedule(name, advance)
+    if (!step.done) proceed()
     else if (mount.node.isAlive) callback(null, step.value)
   }
-  mount.schedule(name, advance)
+  proceed()
+}
+
+/**
+ * Returns whether an operation takes no event: it reads an installed file of a package, or closes a file that the node has never changed.
+ * Packages do both once and cache the result. If that took events, a start that reuses them would differ from one that evaluates them.
+ */
+function isImmediate(mount: Mount, name: string, [file, flags]: readonly Untyped[]): boolean {
+  if (!readingOperations.includes(name)) return false
+  if ((name === 'open' || name === 'readFile') && ((name === 'open' ? flags : flags?.flag) ?? 'r') !== 'r') return false
+  let path: string
+  try {
+    path = resolve(typeof file === 'number' ? mount.volume._core.getFileByFdOrThrow(file, name).link.getPath() : toPath(file))
+  } catch {
+    // The operation itself reports an invalid argument.
+    return false
+  }
+  return !mount.hasChanged(path) && (name === 'close' || findPackageName(path) !== undefined)
 }
 
 export function runAsPromise<Result>(mount: Mount, name: string, args: readonly unknown[]): Promise<Result> {

@@ -2,15 +2,16 @@
 import type { SourceMap } from 'node:module'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { createPathsMatcher, getTsconfig, type TsConfigJson } from 'get-tsconfig'
+import { createPathsMatcher, getTsconfig } from 'get-tsconfig'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { findPackageName } from '../../runtime/caller-files.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import { reportFileRead } from '../file-reads.ts'
 import { runAsNode } from '../sandbox/context.ts'
+import { realProcess } from '../sandbox/process.ts'
 import { NodeScripts } from './node-scripts.ts'
-import { type AliasMatcher, type RequestKind, realModule, resolveModule } from './resolve.ts'
-import { awaitImports, type TransformedModule, transformModule } from './transform.ts'
+import { type AliasMatcher, isModuleFolder, type RequestKind, realModule, resolveModule } from './resolve.ts'
+import { awaitImports, type SourceSettings, type TransformedModule, transformModule, transformModuleAsync } from './transform.ts'
 
 /** The free variables of a module's body. */
 const scopeNames = [
@@ -39,9 +40,12 @@ export interface CompiledModule extends Pick<TransformedModule, 'hasModuleSyntax
 /** Returns the body of a module with the given free variables. */
 type ModuleFactory = (scope: ModuleScope) => () => unknown
 
-interface ProjectSettings {
-  readonly compilerOptions: TsConfigJson.CompilerOptions
+interface ProjectSettings extends SourceSettings {
   readonly matchAliases: AliasMatcher
+}
+
+function isDebuggerListening(): boolean {
+  return realProcess.features.inspector && realProcess.getBuiltinModule('node:inspector').url() !== undefined
 }
 
 export class ModuleCompiler {
@@ -51,6 +55,7 @@ export class ModuleCompiler {
   /** The resolved files, keyed by importer and then by specifier. */
   readonly #resolved: Record<RequestKind, Map<string, Map<string, string>>> = { import: new Map(), require: new Map() }
   readonly #transformed: Map<string, TransformedModule> = new Map()
+  readonly #prefetched: Set<string> = new Set()
   readonly #compiled: Map<string, CompiledModule> = new Map()
   readonly #sourceMaps: Map<string, SourceMap> = new Map()
 
@@ -63,6 +68,29 @@ export class ModuleCompiler {
 
   compile(file: string): CompiledModule {
     return getOrMake(this.#compiled, file, () => runAsNode(undefined, () => this.#createModule(file)))
+  }
+
+  /**
+   * Transforms an ES module and those that it imports statically, all at the same time and in the compiler's own process. That only saves
+   * time, so errors are left for `compile` to report.
+   */
+  async prefetch(file: string): Promise<void> {
+    if (this.#prefetched.has(file) || realModule.isBuiltin(file) || file.endsWith('.node')) return
+    this.#prefetched.add(file)
+    try {
+      const transformed = await transformModuleAsync(file, this.#findSettings(file))
+      this.#transformed.set(file, transformed)
+      const kind = transformed.importsAsNode ? 'import' : 'require'
+      await Promise.allSettled(transformed.imports.map(async (specifier) => this.prefetch(this.resolve(specifier, file, kind))))
+    } catch {
+      // `compile` transforms the file again.
+    }
+  }
+
+  /** Returns the package that contains a file, which need not be a module. */
+  findPackage(file: string): string | undefined {
+    const compiled = this.#compiled.get(file)
+    return compiled === undefined ? findPackageName(file) : compiled.packageName
   }
 
   listPackages(): string[] {
@@ -81,28 +109,33 @@ export class ModuleCompiler {
 
   #mapFrame(site: NodeJS.CallSite): string | undefined {
     const file = site.getScriptNameOrSourceURL() ?? ''
-    const payload = this.#transformed.get(file)?.map
-    if (payload === undefined) return undefined
+    const readMap = this.#transformed.get(file)?.readMap
+    if (readMap === undefined) return undefined
     const line = site.getLineNumber() ?? 1
     const column = site.getColumnNumber() ?? 1
-    const entry = getOrMake(this.#sourceMaps, file, () => new realModule.SourceMap(payload)).findEntry(line - 1, column - 1)
+    const entry = getOrMake(this.#sourceMaps, file, () => new realModule.SourceMap(readMap())).findEntry(line - 1, column - 1)
     if (!('originalSource' in entry && entry.originalSource?.startsWith('file:'))) return undefined
     const position = `${fileURLToPath(entry.originalSource)}:${entry.originalLine + 1}:${entry.originalColumn + 1}`
     return String(site).replace(`${file}:${line}:${column}`, () => position)
   }
 
   #createModule(file: string): CompiledModule {
-    const { code, map, hasModuleSyntax, importsAsNode } = this.#transform(file)
+    const { code, readMap, hasModuleSyntax, importsAsNode } = this.#transform(file)
     const isAsync = this.#reachesAwait(file, new Set())
     // The body has a function of its own, so that it may declare names such as `__dirname`. It starts on the first line.
     const body = isAsync ? `async function () {${awaitImports(code)}\n}` : `function () {${code}\n}`
-    const mapUrl = map && `data:application/json;base64,${Buffer.from(JSON.stringify(map)).toString('base64')}`
-    const expression = `(({${scopeNames.join()}}) => ${body})${mapUrl ? `\n//# sourceMappingURL=${mapUrl}` : ''}`
+    const packageName = findPackageName(file)
+    // Only a debugger reads the map of a package from its script.
+    const hasMap = readMap !== undefined && (packageName === undefined || isDebuggerListening())
+    const mapComment = hasMap
+      ? `\n//# sourceMappingURL=data:application/json;base64,${Buffer.from(JSON.stringify(readMap())).toString('base64')}`
+      : ''
+    const expression = `(function ({${scopeNames.join()}}) { return (${body}) })${mapComment}`
     const copies = new Map<number, ModuleFactory>()
     const evaluate = (nodeId: number): ModuleFactory =>
       runAsNode(undefined, () => this.scripts.evaluate(expression, file, nodeId) as ModuleFactory)
     const copyFor = (nodeId: number): ModuleFactory => getOrMake(copies, nodeId, () => evaluate(nodeId))
-    return { hasModuleSyntax, importsAsNode, isAsync, packageName: findPackageName(file), copyFor }
+    return { hasModuleSyntax, importsAsNode, isAsync, packageName, copyFor }
   }
 
   #reachesAwait(file: string, visited: Set<string>): boolean {
@@ -116,7 +149,7 @@ export class ModuleCompiler {
 
   #transform(file: string): TransformedModule {
     reportFileRead(file, 'code')
-    return getOrMake(this.#transformed, file, () => transformModule(file, this.#findSettings(file).compilerOptions))
+    return getOrMake(this.#transformed, file, () => transformModule(file, this.#findSettings(file)))
   }
 
   #findSettings(file: string): ProjectSettings {
@@ -124,6 +157,7 @@ export class ModuleCompiler {
       const tsconfig = findPackageName(file) === undefined ? getTsconfig(dirname(file)) : null
       if (tsconfig !== null) reportFileRead(tsconfig.path, 'code')
       return {
+        isModuleFolder: isModuleFolder(dirname(file)),
         compilerOptions: tsconfig?.config.compilerOptions ?? {},
         matchAliases: (tsconfig && createPathsMatcher(tsconfig)) ?? (() => []),
       }

@@ -14,6 +14,7 @@ import { realProcess } from '../sandbox/process.ts'
 import { findProcess } from '../sandbox/program-process.ts'
 import { ConsoleTransport } from './console-transport.ts'
 import type { CompiledModule, ModuleCompiler, ModuleScope } from './module-compiler.ts'
+import { describeEnvironment } from './process-state.ts'
 import { type RequestKind, realModule } from './resolve.ts'
 
 /** The object that CommonJS code knows as `module`. */
@@ -59,6 +60,10 @@ export class ModuleRegistry {
   readonly #settings: RegistrySettings
   /** The evaluated modules, keyed by path. Programs know this object as `require.cache`. */
   readonly #instances: Record<string, ModuleInstance> = Object.create(null)
+  /** The modules of each package, and under `undefined` those of the project, that have been evaluated in any start. */
+  readonly #files: Map<string | undefined, Set<string>> = new Map()
+  /** The modules whose evaluation has begun and not ended. */
+  readonly #unfinished: Set<string> = new Set()
   /** The packages that import each loaded package. */
   readonly #dependents: Map<string, Set<string>> = new Map()
   readonly #discarded: Set<string>
@@ -96,15 +101,14 @@ export class ModuleRegistry {
 
   /** Evaluates the entry as the current node, and returns its exports or a promise of them. */
   start(): unknown {
-    const { compiler, entry } = this.#settings
+    const { entry } = this.#settings
     // Iterating a set also visits the elements that are added meanwhile.
     const discarded = new Set([...this.#discarded, ...this.suspects])
     for (const names of [this.#discarded, discarded])
       for (const name of names) for (const dependent of this.#dependents.get(name) ?? []) names.add(dependent)
-    for (const [file, { loaded }] of Object.entries(this.#instances)) {
-      const { packageName } = compiler.compile(file)
-      if (!loaded || packageName === undefined || discarded.has(packageName)) delete this.#instances[file]
-    }
+    for (const name of [undefined, ...discarded]) for (const file of this.#files.get(name) ?? []) delete this.#instances[file]
+    for (const file of this.#unfinished) delete this.#instances[file]
+    this.#unfinished.clear()
     for (const name of Reflect.ownKeys(this.globals)) {
       const owner = this.#globalOwners.get(name)
       if (owner === undefined || discarded.has(owner)) delete this.globals[name]
@@ -126,7 +130,7 @@ export class ModuleRegistry {
     if (isAsync && !mayWait)
       throw Object.assign(new Error(`${file} uses top-level await; load it with import()`), { code: 'ERR_REQUIRE_ASYNC_MODULE' })
     if (packageName !== undefined && this.#settings.isolated !== 'all')
-      getOrMake(this.#dependents, packageName, () => new Set<string>()).add(findPackageName(importer) ?? packageName)
+      getOrMake(this.#dependents, packageName, () => new Set<string>()).add(compiler.findPackage(importer) ?? packageName)
     const isCycle = isAsync && this.#waitsFor(file, importer)
     if (isAsync && !isCycle) this.#awaited.set(importer, file)
     const { exports, evaluation, loaded } = this.#instances[file] ?? this.#evaluate(file, importer)
@@ -156,13 +160,16 @@ export class ModuleRegistry {
     const instance: ModuleInstance = { id: file, filename: file, parent, children: [], paths: [], exports: {}, loaded: false }
     const { packageName } = compiled
     const mayBeKept = packageName !== undefined && this.#settings.isolated !== 'all' && !this.#discarded.has(packageName)
-    const effectsBefore = mayBeKept ? fingerprintEffects() : ''
+    const effectsBefore = mayBeKept ? fingerprintEffects() : []
     const finish = (): unknown => {
       instance.loaded = true
-      if (mayBeKept && fingerprintEffects() !== effectsBefore) this.#discarded.add(packageName)
+      if (this.#instances[file] === instance) this.#unfinished.delete(file)
+      if (mayBeKept && fingerprintEffects().some((text, i) => text !== effectsBefore[i])) this.#discarded.add(packageName)
       return instance.exports
     }
     this.#instances[file] = instance
+    this.#unfinished.add(file)
+    getOrMake(this.#files, packageName, () => new Set<string>()).add(file)
     try {
       const result = compiled.copyFor(this.#settings.nodeId)(this.#createScope(instance, compiled)).call(instance.exports)
       if (compiled.isAsync) instance.evaluation = (result as Promise<void>).then(finish)
@@ -261,20 +268,20 @@ function createAddonError(file: string): UserError {
 }
 
 /**
- * Returns text that changes when the current node sets a variable, starts a timer or I/O, acquires a resource, listens to its process, or
+ * Returns texts that change when the current node sets a variable, starts a timer or I/O, acquires a resource, listens to its process, or
  * draws a random number.
  */
-function fingerprintEffects(): string {
+function fingerprintEffects(): string[] {
   const node = currentNode()
   const listeners = node && findProcess(node)?.listeners
-  return JSON.stringify([
-    process.env,
+  const counts = [
     node?.simulator.scheduledCount,
     node?.random.position,
     node?.entropy.position,
     node && countResources(node),
     listeners?.eventNames().map((name) => listeners.listenerCount(name)),
-  ])
+  ]
+  return [describeEnvironment(), counts.join()]
 }
 
 /** Returns the namespace that Node gives to an ES module which imports CommonJS. */

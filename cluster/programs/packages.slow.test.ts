@@ -79,3 +79,31 @@ it('reads seeded bytes from /dev/urandom', async () => {
   expect(results[0]).not.toEqual(results[1])
   expect(await read()).toEqual(results)
 })
+
+it('takes no event for the file that a package reads or closes once, so that it stays shared', async () => {
+  const files = {
+    'main.cjs': `exports.observe = async () => [await require('client').readVersion(), await require('fs').promises.readFile(__filename).then(() => 'own')]`,
+    'node_modules/client/package.json': '{ "version": "1.2.3" }',
+    'node_modules/client/index.js': `const fs = require('fs')
+      fs.close(fs.openSync(process.execPath), () => {})
+      let version
+      exports.readVersion = async () => (version ??= JSON.parse(await fs.promises.readFile(__dirname + '/package.json')).version)`,
+  }
+  const { results, events, host } = await observeProject(files, { starts: 2 })
+  expect(results).toEqual(new Array(2).fill(['1.2.3', 'own']))
+  expect(host.sharesPackages).toBe(true)
+  // Each start reads the project's file in three events.
+  expect(events.filter((text) => text.startsWith('fs.'))).toEqual(new Array(6).fill('fs.readFile'))
+})
+
+it("gives a start none of the connections in a shared package's agent", async () => {
+  const files = {
+    'main.cjs': `require('http').createServer({ keepAliveTimeout: 0 }, (_, response) => response.end()).listen(80); exports.observe = require('sdk')`,
+    'node_modules/sdk/index.js': `const http = require('http'), agent = new http.Agent({ keepAlive: true })
+      const get = () => new Promise((done, fail) => {
+        const request = http.get('http://app', { agent }, (response) => response.resume().on('end', () => setTimeout(done, 1, request.reusedSocket))).on('error', fail)
+      })
+      module.exports = async () => [await get(), await get()]`,
+  }
+  expect((await observeProject(files, { starts: 2 })).results).toEqual(new Array(2).fill([false, true]))
+})

@@ -4,6 +4,7 @@ import os from 'node:os'
 import { resolve } from 'node:path'
 import { parseEnv } from 'node:util'
 import { UserError } from '../../core/errors.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
 import { RandomStream } from '../../core/random-stream.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import type { Incarnation } from '../engine/simulator.ts'
@@ -29,8 +30,49 @@ const wrappedMembers = ['cwd', 'chdir'] as const
 /** The key of the random stream that decides whether a restart reuses the process ID. */
 const processIdStream = -8
 
-/** Makes an object convert assigned values, as `process.env` does. */
-const storesStrings: ProxyHandler<NodeJS.ProcessEnv> = { set: (target, name, value) => Reflect.set(target, name, String(value)) }
+const environmentsByView = new WeakMap<object, NodeEnvironment>()
+
+/** Returns text that is equal for equal contents of `process.env`. */
+export function describeEnvironment(): string {
+  const environment = environmentsByView.get(process.env)
+  if (environment === undefined) return JSON.stringify(process.env)
+  environment.text ??= JSON.stringify(process.env)
+  return environment.text
+}
+
+/** The `process.env` of a node. The object outlives a restart, because a package may have saved it. */
+class NodeEnvironment {
+  readonly #variables: NodeJS.ProcessEnv = {}
+  /** The variables that `reset` has last been given, unless the node has changed any since. */
+  #intact: NodeJS.ProcessEnv | undefined
+  /** The cached result of `describeEnvironment`. */
+  text: string | undefined
+  /** It converts assigned values, as the real object does. */
+  readonly #view: NodeJS.ProcessEnv = new Proxy(this.#variables, {
+    set: (target, name, value) => this.#change(() => Reflect.set(target, name, String(value))),
+    defineProperty: (target, name, descriptor) => this.#change(() => Reflect.defineProperty(target, name, descriptor)),
+    deleteProperty: (target, name) => this.#change(() => Reflect.deleteProperty(target, name)),
+  })
+
+  constructor() {
+    environmentsByView.set(this.#view, this)
+  }
+
+  /** Returns the object, with exactly the given variables. */
+  reset(variables: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+    if (this.#intact === variables) return this.#view
+    for (const name in this.#variables) delete this.#variables[name]
+    Object.assign(this.#variables, variables)
+    this.#intact = variables
+    this.text = undefined
+    return this.#view
+  }
+
+  #change(apply: () => boolean): boolean {
+    this.#intact = this.text = undefined
+    return apply()
+  }
+}
 
 /** Returns the environment of a node: that of the test, with the node's host name and the program's variables. */
 export function createEnvironment(host: string, variables: ProgramEnvironment): NodeJS.ProcessEnv {
@@ -79,8 +121,8 @@ function simulateProcessMethods(patches: Patches): void {
 export class ProcessStates {
   readonly #patches: Patches
   readonly #states: WeakMap<Incarnation, ProcessState> = new WeakMap()
-  /** The `process.env` of each node, indexed by its ID. The object outlives a restart, because a package may have saved it. */
-  readonly #environments: NodeJS.ProcessEnv[] = []
+  /** The environment of each node, keyed by its ID. */
+  readonly #environments: Map<number, NodeEnvironment> = new Map()
   readonly #dividedGlobals: Set<PropertyKey> = new Set()
   readonly #unwrapped: Record<string, unknown>
 
@@ -99,10 +141,7 @@ export class ProcessStates {
   }
 
   start(node: Incarnation, environment: NodeJS.ProcessEnv, args: readonly string[], globals: ProcessState['globals'] = {}): void {
-    const env = this.#environments[node.id] ?? new Proxy({}, storesStrings)
-    this.#environments[node.id] = env
-    for (const name in env) if (!(name in environment)) delete env[name]
-    Object.assign(env, environment)
+    const env = getOrMake(this.#environments, node.id, () => new NodeEnvironment()).reset(environment)
     const idOffset = keepsProcessId(node) ? 0 : node.restarts
     let isReuseUnreported = idOffset < node.restarts
     const fields = {

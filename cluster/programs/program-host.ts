@@ -50,14 +50,17 @@ export class ProgramHost extends ModuleHost implements NodeHost {
     })
   }
 
-  /** Starts and prepares the databases. Unless this throws, `close` must follow. */
+  /** Starts and prepares the databases, and meanwhile compiles the programs. Unless this throws, `close` must follow. */
   async open(): Promise<void> {
+    const compiled = Promise.all(this.#nodes.map(({ entry }) => entry && this.compiler.prefetch(entry)))
     try {
       for (const [name, program] of Object.entries(this.#programs))
         if (program.server !== undefined) this.#servers.set(name, new ServerNode(await openRelay(name, program)))
     } catch (error) {
       await this.close()
       throw error
+    } finally {
+      await compiled
     }
   }
 
@@ -79,7 +82,7 @@ export class ProgramHost extends ModuleHost implements NodeHost {
   async beginRun(simulator: ClusterSimulator): Promise<void> {
     if (this.#servers.size === 0) return
     this.#simulator = simulator
-    for (const server of this.#servers.values()) await server.beginRun(simulator.plan.seed, epochMs)
+    await Promise.all([...this.#servers.values()].map((server) => server.beginRun(simulator.plan.seed, epochMs)))
     if (simulator.log?.omitsSources === false) trackAwaitSites(simulator)
   }
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { findPackageName } from '../../runtime/caller-files.ts'
 import { createProject } from '../testing/project.ts'
 import { ModuleCompiler } from './module-compiler.ts'
-import { isDeclaredModule, isTypeScript, type RequestKind } from './resolve.ts'
+import { isDeclaredModule, isModuleFolder, isTypeScript, type RequestKind } from './resolve.ts'
 
 describe('a specifier', () => {
   const paths = 'both.js both.ts m.mts c.cts view.tsx widget.jsx plain.js data.json a.js.d/b.ts lib/index.tsx lib/deep/x.ts dot..ts'
@@ -89,5 +89,5 @@ it.each([
   ['typed/nearer/a.js', false],
 ])('%s is declared to be an ES module: %s', (path, expected) => {
   const locate = createProject({ 'typed/package.json': '\uFEFF{ "type": "module" }', 'typed/nearer/package.json': '{}' })
-  expect(isDeclaredModule(locate(path))).toBe(expected)
+  expect(isDeclaredModule(locate(path), isModuleFolder(locate(`${path}/..`)))).toBe(expected)
 })

@@ -66,11 +66,18 @@ export function isTypeScript(file: string): boolean {
   return /\.[cm]?tsx?$/.test(file)
 }
 
-/** Returns whether a file's extension or package.json declares it to be an ES module. */
-export function isDeclaredModule(file: string): boolean {
-  if (/\.[cm][jt]s$/.test(file)) return /\.m[jt]s$/.test(file)
-  const manifest = listAncestors(dirname(file))
-    .map((folder) => join(folder, 'package.json'))
+/**
+ * Returns whether a file's extension or package.json declares it to be an ES module.
+ * @param isInModuleFolder the result of `isModuleFolder` for its folder
+ */
+export function isDeclaredModule(file: string, isInModuleFolder: boolean): boolean {
+  return /\.[cm][jt]s$/.test(file) ? /\.m[jt]s$/.test(file) : isInModuleFolder
+}
+
+/** Returns whether the nearest package.json declares the files of a folder to be ES modules. */
+export function isModuleFolder(folder: string): boolean {
+  const manifest = listAncestors(folder)
+    .map((ancestor) => join(ancestor, 'package.json'))
     .find(isFile)
   return manifest !== undefined && JSON.parse(readText(manifest)).type === 'module'
 }

@@ -1,4 +1,4 @@
-/** Keeps the process-wide state of `node:http` out of the runs: its global agent, its cached date, its parsers and their addresses. */
+/** Keeps the process-wide state of `node:http` out of the runs: the pools of its agents, its cached date, its parsers and their addresses. */
 import http from 'node:http'
 import type { Socket } from 'node:net'
 import { sortBy } from '../../core/collections.ts'
@@ -8,6 +8,8 @@ import type { Incarnation } from '../engine/simulator.ts'
 import { simulateMethods } from './context.ts'
 
 const agents = new WeakMap<Incarnation, http.Agent>()
+/** The life that has last used each agent. */
+const agentUsers = new WeakMap<http.Agent, WeakRef<Incarnation>>()
 /** The line of code that last wrote to each request or response. Node passes the data to the socket later, from its own code. */
 const sourceLines = new WeakMap<object, string>()
 
@@ -37,6 +39,13 @@ export function simulateHttp(patches: Patches): void {
       Reflect.apply(Reflect.get(agent, 'addRequest'), agent, [Object.assign(request, { agent }), ...args])
     },
   })
+  const addRequest = Reflect.get(http.Agent.prototype, 'addRequest')
+  simulateMethods(patches, http.Agent.prototype, {
+    addRequest(node, ...args: unknown[]) {
+      takeOverAgent(node, this)
+      return addRequest.apply(this, args)
+    },
+  })
   const send = Reflect.get(http.OutgoingMessage.prototype, '_send')
   simulateMethods(patches, http.OutgoingMessage.prototype, {
     _send(node, ...args: unknown[]) {
@@ -59,6 +68,17 @@ export function simulateHttp(patches: Patches): void {
         this._header = this._header.replace(/\r\n(Connection:|\r\n)/, `\r\nDate: ${new Date(node.dateMs).toUTCString()}$&`)
     },
   })
+}
+
+/** Empties the pool of an agent whose last user has stopped. A package that later starts reuse, such as an SDK, keeps its agent. */
+function takeOverAgent(node: Incarnation, agent: http.Agent): void {
+  const reference = agentUsers.get(agent)
+  const user = reference?.deref()
+  if (user === node) return
+  agentUsers.set(agent, new WeakRef(node))
+  if (reference === undefined || (user?.simulator === node.simulator && (user.isAlive || user.id !== node.id))) return
+  for (const pool of [agent.sockets, agent.freeSockets, agent.requests]) for (const name in pool) Reflect.deleteProperty(pool, name)
+  Reflect.set(agent, 'totalSocketCount', 0)
 }
 
 /** Records the calling line of code as the writer of a request or response, if the run has a log. */
