@@ -18,6 +18,7 @@ import { checkWithObservedFlags } from './operation-fields.ts'
 import { assignObjects, reportedKeyOf } from './partition.ts'
 import { resolveInitialState } from './signature.ts'
 import type { Operation, Spec } from './spec.ts'
+import { SpecTimer } from './spec-call.ts'
 import { resolveLockExpiry } from './specs/lock.ts'
 import { checkWithUnknownArguments } from './unknown-arguments.ts'
 
@@ -154,9 +155,9 @@ function decideLevel(
   }
   if (level === 'linearizable') return checkLinearizable(operations, spec, initial, new Budget(limits, poll), options)
   const { decide } = requireLevel(level)
-  const found = withinLimits(() =>
-    decide(withBudget({ spec, operations, initial, limits, evidence, ...(starts && { starts }), ...options.assumptions }, poll), options),
-  )
+  const problem = withBudget({ spec, operations, initial, limits, evidence, ...(starts && { starts }), ...options.assumptions }, poll)
+  const timed = new SpecTimer(problem.budget).run(() => withinLimits(() => decide(problem, options)))
+  const found = 'value' in timed ? timed.value : timed
   const decision: Decision =
     'value' in found ? found.value : { verdict: 'unknown', algorithm: level, ...found, reached: 'the check did not finish' }
   return { decision, ...(decision.verdict === 'violated' ? { key: reportedKeyOf(decision.failing) } : {}) }

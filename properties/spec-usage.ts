@@ -2,35 +2,38 @@
  * Finds out which fields of a history's values a custom specification uses, by running it on the operations in the order of their
  * completions. That order need not be a linearization, so a field that is seen is used, but one that is not seen may be used too.
  */
+import { Budget, LimitReached } from '../core/budget.ts'
 import { getOrMake } from '../core/get-or-make.ts'
 import { isHistoryError } from '../core/history-error.ts'
+import { type LimitOptions, resolveLimits } from '../core/history-options.ts'
 import { isRecord, type Value } from '../core/value.ts'
 import type { HistoryEvent } from './history.ts'
 import { deepFreeze } from './linearizability/plain-values.ts'
-import { allowsOutput, validateOutcomes } from './outcomes.ts'
+import { allowsOutput } from './outcomes.ts'
 import { objectNameOf } from './partition.ts'
 import { resolveInitialState } from './signature.ts'
 import type { Operation, Spec } from './spec.ts'
+import { listOutcomes, SpecTimer } from './spec-call.ts'
 
 /**
  * Returns a function that tells whether the operation `f`, or any, reads a field of its argument or result by name, or returns a result
  * with that field. An operation that refuses a call uses the field `completes`. The history is read at the first question.
+ * @param onLimit called if that reaches one of the `limits`. If it returns, the answers cover only a part of the history.
  */
 export function watchFieldUsage(
   spec: Spec,
   initial: Value | undefined,
   read: () => Iterable<HistoryEvent<Value>>,
+  limits: LimitOptions,
+  onLimit: (limit: 'time' | 'memory') => void,
 ): (name: string, f?: string) => boolean {
   let run: ObservedRun | undefined
   return (name, f) => {
     if (run === undefined) {
-      run = new ObservedRun(spec, resolveInitialState(spec, initial))
-      try {
-        for (const event of read()) run.add(event)
-      } catch (error) {
-        // The check itself reports a damaged file, unless it finds a violation first.
-        if (!isHistoryError(error)) throw error
-      }
+      const started = new ObservedRun(spec, resolveInitialState(spec, initial))
+      run = started
+      const timed = new SpecTimer(new Budget(resolveLimits(limits))).run(() => started.addAll(read))
+      if ('limit' in timed) onLimit(timed.limit)
     }
     return [...run.fields].some(([user, names]) => (f === undefined || f === user) && names.has(name))
   }
@@ -52,7 +55,16 @@ class ObservedRun {
     this.#initial = deepFreeze(initial)
   }
 
-  add(event: HistoryEvent<Value>): void {
+  addAll(read: () => Iterable<HistoryEvent<Value>>): void {
+    try {
+      for (const event of read()) this.#add(event)
+    } catch (error) {
+      // The check itself reports a damaged file, unless it finds a violation first.
+      if (!isHistoryError(error)) throw error
+    }
+  }
+
+  #add(event: HistoryEvent<Value>): void {
     const { process, type, index } = event
     const invocation = this.#open.get(process)
     if (type === 'invoke') this.#open.set(process, event)
@@ -81,7 +93,7 @@ class ObservedRun {
     const input = watchReads(operation.input, used)
     const output = operation.output === undefined ? undefined : watchReads(operation.output, used)
     try {
-      const outcomes = validateOutcomes(this.#spec.operations[f]?.(state, input as never, { ...operation, input, output }), f, this.#spec)
+      const outcomes = listOutcomes(state, { ...operation, input, output }, this.#spec)
       if (typeof outcomes === 'string') return undefined
       for (const { completes, returns = null } of outcomes) {
         if (completes === 'fail') used.add('completes')
@@ -95,7 +107,8 @@ class ObservedRun {
           allowsOutput(outcome, typeof outcome.returns === 'function' ? output : (operation.output as Value), f, this.#spec),
       )
       return (matching ?? successes[0])?.state
-    } catch {
+    } catch (error) {
+      if (error instanceof LimitReached) throw error
       // The operation need not be able to run in this state, or on values in this form. If it should be, the check reports the error.
       return undefined
     }

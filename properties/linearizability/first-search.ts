@@ -14,17 +14,9 @@ import type { Budget } from '../../core/budget.ts'
 import { keyOf, type Value } from '../../core/value.ts'
 import { watchFields } from '../operation-fields.ts'
 import type { Apply, Operation, Outcome, Spec } from '../spec.ts'
+import { callSpec, listOutcomes } from '../spec-call.ts'
 import { isCustomSpec } from '../specs/index.ts'
-import {
-  acceptsOutcome,
-  callSpec,
-  describeRefusal,
-  estimateBytes,
-  impurityError,
-  isObserving,
-  listOutcomes,
-  observerError,
-} from './machine.ts'
+import { acceptsOutcome, describeRefusal, estimateBytes, impurityError, isObserving, observerError } from './machine.ts'
 import { areEqual, freezeState, hashValue, mixHash, requirePlainData } from './plain-values.ts'
 import { type FoundLinearization, justInTimeName, maxRefusingStates, type Refutation } from './result.ts'
 

@@ -2,6 +2,7 @@
  * Finds the updates that explain a violation, without a search. Most violations are stale results: the failing operation would have been
  * legal earlier in the longest linearization, until an update made it impossible.
  */
+import { LimitReached } from '../../core/budget.ts'
 import type { Value } from '../../core/value.ts'
 import type { Operation, Spec } from '../spec.ts'
 import { isObserving } from './machine.ts'
@@ -28,7 +29,8 @@ export function findLastChance({ failing, longest }: Pick<Refutation, 'failing' 
   const isLegal = (operation: Operation, states: readonly Value[]): boolean => {
     try {
       return applyOperation(states, operation, spec).length > 0
-    } catch {
+    } catch (error) {
+      if (error instanceof LimitReached) throw error
       // These states precede the call, so the specification need not handle them. They may lack the item that the operation looks up.
       return false
     }

@@ -4,9 +4,9 @@
  */
 import type { Value } from '../../core/value.ts'
 import { type History, operations } from '../../properties/history.ts'
-import { listOutcomes } from '../../properties/linearizability/machine.ts'
 import { operationsOf } from '../../properties/operation.ts'
 import { type Apply, defineSpec, type Operation, type Outcome, type Spec } from '../../properties/spec.ts'
+import { listOutcomes } from '../../properties/spec-call.ts'
 import { specs } from '../../properties/specs/index.ts'
 import { resolveLockExpiry } from '../../properties/specs/lock.ts'
 import { type VerifyOptions, verifyOperations } from '../../properties/verify.ts'
