@@ -9,7 +9,7 @@ it.each([
   ['set', createSet],
   ['counter', createCounter],
   ['log', createLog],
-] as const)('checks the specification %s of another copy of the package like its own', async (name, createStore) => {
+] as const)('checks the specification %s of another copy of the package like its own', { tags: 'slow' }, async (name, createStore) => {
   vi.resetModules()
   const own = specs.get(name) as Spec
   const other = (await import('../properties/index.ts')).specs.get(name) as Spec
