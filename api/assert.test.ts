@@ -43,6 +43,7 @@ function errorOf(action: () => void): Error {
 }
 
 const staleRead = sequence([0, 'write', 1, 1], [1, 'read', null, null])
+const lateRead = sequence([0, 'write', 1, 1], [1, 'read', null, null], [1, 'read', null, 1])
 const lostWrite = sequence([0, 'write', 1, 1], [0, 'read', null, null])
 const [write, readNothing] = [[['w', 'x', 1]], [['r', 'x', null]]]
 const staleTransaction = sequence([0, 'txn', write, write], [1, 'txn', readNothing, readNothing])
@@ -54,8 +55,8 @@ describe('an assertion', () => {
     assertions.assertBreaks(counter, 'bounded', { constants: { bound: 2 } })
     assertions.assertExplainedBy([{ action: 'add' }], counter)
     assertions.assertLinearizable(sequence([0, 'write', 1, 1], [1, 'read', null, 1]), register)
-    assertions.assertSequentiallyConsistent(staleRead, register)
-    assertions.assertConsistency(staleRead, 'sequential', register)
+    assertions.assertSequentiallyConsistent(lateRead, register)
+    assertions.assertConsistency(lateRead, 'sequential', register)
     assertions.assertSerializable(staleTransaction)
     assertions.assertSnapshotIsolated(staleTransaction)
     assertions.assertIsolation(staleTransaction, 'read-committed')

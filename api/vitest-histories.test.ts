@@ -96,8 +96,8 @@ describe('the history matchers', () => {
 
   it('check the level that they are named after', () => {
     // The read belongs to another process, which may lag behind.
-    expect(readAfterWrite(null)).toBeSequentiallyConsistent(register)
-    expect(readAfterWrite(null)).toSatisfy('sequential', register)
+    expect(readAfterWrite(null)).toBeSequentiallyConsistent(register, { accept: ['unread-updates'] })
+    expect(readAfterWrite(null)).toSatisfy('sequential', register, { accept: ['unread-updates'] })
     expect(readAfterWrite(7)).not.toBeSequentiallyConsistent(register)
     expect(failure(() => expect(readAfterWrite(7)).toSatisfy('sequential', register))).toContain('7')
     // @ts-expect-error: there is no such level
@@ -117,7 +117,7 @@ describe('the history matchers', () => {
     await client.call('write', 1, () => null)
     await client.call('read', null, () => null)
     expect(record).not.toBeLinearizable(register)
-    expect(record.history.slice(0, 2)).toBeLinearizable(register)
+    expect(record.history.slice(0, 2)).toBeLinearizable(register, { accept: ['unread-updates'] })
   })
 
   it('fail with the evidence', () => {

@@ -478,8 +478,14 @@ describe('the deliberate exceptions', () => {
     const check = async (numRuns: number, refusedRuns = numRuns): Promise<void> => {
       let runs = 0
       const property = linearizable(register, {
-        commands: { read: fc.constant(null), write: fc.constant(null) },
-        system: (schedule) => schedule({ read: async () => null, write: async () => (runs < refusedRuns ? refuse() : undefined) }),
+        commands: { read: fc.constant(null), write: fc.constant(1) },
+        system: (schedule) => {
+          let value: number | null = null
+          const store = (): void => {
+            value = 1
+          }
+          return schedule({ read: async () => value, write: async () => (runs < refusedRuns ? refuse() : store()) })
+        },
         interleavings: 1,
         errors: () => 'fail',
       })
@@ -506,7 +512,17 @@ describe('the deliberate exceptions', () => {
   it('checkCluster has a gap if no read is ever tried, however short its histories are', async () => {
     const options = { nodes: 1, runs: 2, faults: [], start: () => ({}), calls: { write: () => {} }, linearizable: register, quiet: true }
     await expect(checkCluster(options)).rejects.toThrow('untested-property:linearizable')
-    expect(verify(createHistory(write(1)), register)).toMatchObject({ verdict: 'holds', warnings: [] })
+  })
+
+  it('a fast-check property fails if no result of any of its programs depends on an update', async () => {
+    const property = linearizable(register, {
+      commands: { write: fc.constant(1) },
+      system: (schedule) => schedule({ write: async () => {} }),
+      interleavings: 1,
+    })
+    expect((await runTest(() => fc.assert(property, { numRuns: 100, seed: 1, endOnFailure: true }))).message).toContain(
+      'No result depends on an update',
+    )
   })
 
   it('checkCluster requires the final reads to agree about a write whose outcome is unknown', async () => {

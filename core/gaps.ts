@@ -322,8 +322,8 @@ const kinds = {
   },
   'unread-updates': {
     of: 'Histories',
-    when: 'there are at least 20 reads and 20 updates, but no key has both; there are 20 writes and nothing else; or the polls of a log end before an acknowledged message',
-    remedy: 'Read what the test writes.',
+    when: 'updates succeeded, but no result depends on one; or the polls of a log end before an acknowledged message',
+    remedy: 'Read what the test writes, after the updates have returned.',
   },
   'unordered-calls': {
     of: 'Histories',

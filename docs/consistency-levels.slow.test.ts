@@ -52,7 +52,10 @@ it.each(rows)('the history that violates $violated satisfies $satisfied', async 
   writeFileSync(join(cwd, 'history.json'), JSON.stringify(parseHistory(history)))
   const model = history.includes('enqueues') ? 'queue' : 'register --initial 0'
   for (const [level, expectedStatus] of Object.entries({ [violated]: 1, [satisfied]: 0 })) {
-    const { status, stdout, stderr } = await runCli(`verify history.json --model ${model} --level ${level}`.split(' '), { cwd })
+    const { status, stdout, stderr } = await runCli(
+      `verify history.json --model ${model} --level ${level} --accept unread-updates`.split(' '),
+      { cwd },
+    )
     expect(status, stdout + stderr).toBe(expectedStatus)
   }
 })

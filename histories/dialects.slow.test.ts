@@ -32,7 +32,7 @@ function check(texts: readonly string[], verdictOf: (path: string, merge: { path
 }
 
 /** The gaps that a short generated run has by chance. */
-const accept = ['no-reads', 'no-updates', 'unordered-calls']
+const accept = ['no-reads', 'no-updates', 'unread-updates', 'unordered-calls']
 
 function checkOperations(texts: readonly string[], options: VerifyFileOptions): string {
   return check(texts, (path, merge) => verifyFile(path, { spec: keyValue, ...options, merge, accept }).results[0]?.verdict)

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { counter, defineSpec, isHistoryError, keyValue, log, register, type Spec, set, verify } from '../properties/index.ts'
-import { readText } from './testing/read-text.ts'
+import { acceptUnread, readText } from './testing/read-text.ts'
 import { type VerifyFileOptions, verifyFile } from './verdicts/verify-file.ts'
 import { verifyTransactionsFile } from './verdicts/verify-transactions.ts'
 import { verifyWorkloadFile } from './verdicts/verify-workload.ts'
@@ -22,7 +22,7 @@ function save(text: string): string {
 function verdictOf(text: string, options: VerifyFileOptions = {}): string {
   const [held, streamed] = [false, true].map((stream) => {
     try {
-      return String(verifyFile(save(text), { file: 'h', stream, ...options }).results[0]?.verdict)
+      return String(verifyFile(save(text), { file: 'h', stream, ...acceptUnread(options) }).results[0]?.verdict)
     } catch (error) {
       if (isHistoryError(error)) return error.message
       throw error

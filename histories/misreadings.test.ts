@@ -17,7 +17,7 @@ import {
   witnessError,
 } from '../properties/index.ts'
 import { recorder } from './recording/recorder.ts'
-import { errorOf, readText } from './testing/read-text.ts'
+import { acceptUnread, errorOf, readText } from './testing/read-text.ts'
 import { type VerifyFileOptions, verifyFile } from './verdicts/verify-file.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'misreadings-'))
@@ -26,7 +26,7 @@ afterAll(() => rmSync(folder, { recursive: true }))
 function verdictOf(text: string | Buffer, options: VerifyFileOptions = {}): string {
   const path = join(folder, 'history')
   writeFileSync(path, text)
-  return errorOrVerdict(() => verifyFile(path, { file: 'h', ...options }).results[0]?.verdict)
+  return errorOrVerdict(() => verifyFile(path, { file: 'h', ...acceptUnread(options) }).results[0]?.verdict)
 }
 
 function errorOrVerdict(run: () => unknown): string {
@@ -100,7 +100,7 @@ describe('a history', () => {
 
   it('of a queue with initial elements is linearizable, but exactly-once does not apply', () => {
     const history = readText('{"process":0,"type":"invoke","f":"dequeue"}\n{"process":0,"type":"ok","f":"dequeue","value":1}\n').history
-    expect(verify(history, queue, { initial: [1] }).verdict).toBe('holds')
+    expect(verify(history, queue, { initial: [1], accept: ['unread-updates'] }).verdict).toBe('holds')
     expect(verify(history, queue, { initial: [1], level: 'exactly-once' }).verdict).toBe('inapplicable')
   })
 

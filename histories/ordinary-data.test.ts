@@ -40,8 +40,14 @@ describe('a result that is not plain data', () => {
   }
 
   it.each([() => {}, new Map(), { id: 1, release() {} }])('is accepted without a warning if nothing compares it: %o', async (result) => {
-    expect(verify(await recordCall('acquire', null, result), mutex)).toMatchObject({ verdict: 'holds', warnings: [] })
-    expect(verify(await recordCall('write', 1, result), register)).toMatchObject({ verdict: 'holds', warnings: [] })
+    expect(verify(await recordCall('acquire', null, result), mutex, { accept: ['unread-updates'] })).toMatchObject({
+      verdict: 'holds',
+      warnings: [],
+    })
+    expect(verify(await recordCall('write', 1, result), register, { accept: ['unread-updates'] })).toMatchObject({
+      verdict: 'holds',
+      warnings: [],
+    })
   })
 
   const echo = defineSpec({ name: 'echo', initial: 0, operations: { echo: (_, input: number) => ({ returns: { input } }) } })

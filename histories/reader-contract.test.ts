@@ -17,7 +17,7 @@ import {
 import type { SpecDefinition } from '../properties/spec.ts'
 import { formatFieldMap, parseFieldMap } from './formats/field-map.ts'
 import { historyKind } from './reading/history-kind.ts'
-import { errorOf, readText, summarizeEvents } from './testing/read-text.ts'
+import { acceptUnread, errorOf, readText, summarizeEvents } from './testing/read-text.ts'
 import { type VerifyFileOptions, verifyFile } from './verdicts/verify-file.ts'
 import { verifyTransactionsFile } from './verdicts/verify-transactions.ts'
 import { verifyWorkloadFile } from './verdicts/verify-workload.ts'
@@ -33,7 +33,7 @@ function save(text: string): string {
 /** The verdict, or the message of the rejection. */
 function verdictOf(text: string, spec?: object, options: VerifyFileOptions = {}): string {
   try {
-    return String(verifyFile(save(text), { file: 'h', ...(spec && { spec: spec as Spec }), ...options }).results[0]?.verdict)
+    return String(verifyFile(save(text), { file: 'h', ...(spec && { spec: spec as Spec }), ...acceptUnread(options) }).results[0]?.verdict)
   } catch (error) {
     if (isHistoryError(error)) return error.message
     throw error

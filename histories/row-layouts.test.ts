@@ -207,7 +207,7 @@ it('gets the right verdict for conditional puts in every layout, or says that ve
       // Without a put that succeeded, a file need not show that its tags are conditions.
       const showsTags = usesTags && run.some(({ f, outcome }) => f === 'put' && outcome === 'ok')
       const check = (map?: FieldMap): string | undefined => {
-        const options = { ...(map && { map }), accept: ['no-updates'] }
+        const options = { ...(map && { map }), accept: ['no-updates', 'unread-updates'] }
         try {
           const { results, gaps, untested } = verifyFile(path, layout.isModelGiven ? { ...options, spec } : options)
           const verdict = results[0]?.verdict

@@ -57,7 +57,7 @@ function verifyEntry(entry: PublishedHistory, reading: Reading): FileVerdict {
   const name = family === 'elle-cli' && model === 'set' ? 'grow-only-set' : modelOf(entry)
   const spec = specs.get(name)
   if (spec === undefined) throw new Error(`there is no model ${name}`)
-  return withHistory(entry, (path) => verifyFile(path, { file, spec, reading, timeMs: 10_000 }))
+  return withHistory(entry, (path) => verifyFile(path, { file, spec, reading, timeMs: 10_000, accept: ['unread-updates'] }))
 }
 
 function verdictOf({ results: [result] }: FileVerdict): string {

@@ -40,7 +40,7 @@ function historyOf(name: string, all: readonly Call[], isPicked: boolean): reado
 }
 
 const levelHolds = (name: string, isPicked: boolean, level: LevelName) => (all: readonly Call[]) => {
-  const { verdict, operations } = verify(historyOf(name, all, isPicked), casRegister, { level, accept: ['no-updates'] })
+  const { verdict, operations } = verify(historyOf(name, all, isPicked), casRegister, { level, accept: ['no-updates', 'unread-updates'] })
   expect(verdict).toBe(operations === 0 ? 'unknown' : 'holds')
 }
 

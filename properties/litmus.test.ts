@@ -33,9 +33,12 @@ const tests = table
   .split('\n')
   .map((line): LitmusTest => JSON.parse(line))
 
+/** A textbook history often has only stale reads. */
+const accept = ['unread-updates']
+
 function decide({ model, history, options }: LitmusTest, level: string): string | undefined {
   const events = parseLitmus(history)
-  if (model !== 'txn') return verify(events, specs.get(model) as Spec, { ...options, level: level as LevelName }).verdict
+  if (model !== 'txn') return verify(events, specs.get(model) as Spec, { ...options, accept, level: level as LevelName }).verdict
   return verifyIsolation(tableOf(transactionsOf(events)), { ...options, levels: [level as IsolationLevel] }).levels[0]?.verdict
 }
 

@@ -19,7 +19,7 @@ function named(name: string): Spec {
 }
 
 function verifyCase(name: string, events: readonly HistoryEvent[], options: VerifyOptions = {}): string {
-  return verify(events, named(name), { accept: ['no-reads', 'no-updates'], ...options }).verdict
+  return verify(events, named(name), { accept: ['no-reads', 'no-updates', 'unread-updates'], ...options }).verdict
 }
 
 describe('signature validation', () => {

@@ -94,7 +94,7 @@ describe('the result of verify', () => {
       [1, 'ok', 'read', 1, 'y'],
     )
     expect(verify(history, register)).toMatchObject({ verdict: 'violated', key: 'y', objects: 2, operations: 2 })
-    expect(verify(history.slice(0, 2), register)).toMatchObject({ verdict: 'holds', objects: 1 })
+    expect(verify(history.slice(0, 2), register, { accept: ['unread-updates'] })).toMatchObject({ verdict: 'holds', objects: 1 })
   })
 
   it('has one witness for all objects, which respects real time', () => {

@@ -78,7 +78,7 @@ describe.each(Object.entries(formats))('a damaged file in %s', (format, { event,
         const error = errorOf(() => {
           const options = {
             reading: { nil: nilIsValue ? 'value' : 'unknown' },
-            accept: ['no-reads', 'no-updates', 'unordered-calls'],
+            accept: ['no-reads', 'no-updates', 'unread-updates', 'unordered-calls'],
           } as const
           const { results } = verifyFile(path, { file: 'h', format: format as FormatName, evidence: 'any', ...options })
           found = { verdict: results[0]?.verdict ?? '', operations: results[0]?.operations ?? 0 }

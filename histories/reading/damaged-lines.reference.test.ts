@@ -236,7 +236,11 @@ function awditVerdict(lines: readonly string[]): Verdict | 'unclear' {
 }
 
 function checkOperationsFile(path: string, format: FormatName): Verdict {
-  const [result] = verifyFile(path, { format, evidence: 'any', accept: ['no-reads', 'no-updates', 'unordered-calls'] }).results
+  const [result] = verifyFile(path, {
+    format,
+    evidence: 'any',
+    accept: ['no-reads', 'no-updates', 'unread-updates', 'unordered-calls'],
+  }).results
   return { verdict: `${result?.verdict}`, operations: result?.operations ?? 0 }
 }
 
@@ -244,7 +248,7 @@ function checkTransactionsFile(path: string, format: FormatName): Verdict {
   const { levels, transactions } = verifyTransactionsFile(path, {
     format,
     levels: ['serializable'],
-    accept: ['no-reads', 'no-updates', 'unordered-calls'],
+    accept: ['no-reads', 'no-updates', 'unread-updates', 'unordered-calls'],
   }).result
   return { verdict: `${levels[0]?.verdict}`, operations: transactions.committed }
 }

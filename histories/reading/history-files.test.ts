@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { lease, mutex, queue, type Spec } from '../../properties/index.ts'
-import { errorOf, readText, summarizeEvents } from '../testing/read-text.ts'
+import { acceptUnread, errorOf, readText, summarizeEvents } from '../testing/read-text.ts'
 import { type VerifyFileOptions, verifyFile } from '../verdicts/verify-file.ts'
 import { verifyTransactionsFile } from '../verdicts/verify-transactions.ts'
 import { verifyWorkloadFile } from '../verdicts/verify-workload.ts'
@@ -24,7 +24,7 @@ function verdictOf(text: string, options: VerifyFileOptions = {}): string {
   let verdict = ''
   const error = errorOf(() => {
     const { path, file } = saveFile(text)
-    const [result] = verifyFile(path, { file, ...options }).results
+    const [result] = verifyFile(path, { file, ...acceptUnread(options) }).results
     verdict = `${result?.verdict} of ${result?.operations}`
   })
   return verdict === '' ? error : verdict
@@ -303,7 +303,7 @@ describe('events without processes', () => {
 
   it('are treated as one client, and the result reports it', () => {
     const { path } = saveFile(held.replaceAll('acquire', 'write'))
-    expect(verifyFile(path)).toMatchObject({ isOneClient: true, results: [{ verdict: 'holds' }] })
+    expect(verifyFile(path, { accept: ['unread-updates'] })).toMatchObject({ isOneClient: true, results: [{ verdict: 'holds' }] })
   })
 
   it('are rejected if the specification depends on processes', () => {

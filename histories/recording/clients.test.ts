@@ -21,7 +21,7 @@ const formats = ['jepsen-edn', 'jepsen-json', 'counterpoint'] as const
 
 function checkText(lines: readonly string[], level: LevelName): string | undefined {
   writeFileSync(path, `${lines.join('\n')}\n`)
-  return verifyFile(path, { spec: register, levels: [level] }).results[0]?.verdict
+  return verifyFile(path, { spec: register, levels: [level], accept: ['unread-updates'] }).results[0]?.verdict
 }
 
 describe('a recorded client', () => {
@@ -106,10 +106,10 @@ for (const [level, text, verdict, model = 'register'] of cases)
   it(`${level} on "${text}" is ${verdict}, in memory and in every written format`, () => {
     const spec = specs.get(model) as Spec
     const history = parseLitmus(text)
-    expect(verify(history, spec, { level }).verdict).toBe(verdict)
+    expect(verify(history, spec, { level, accept: ['unread-updates'] }).verdict).toBe(verdict)
     for (const format of formats) {
       saveHistory(history, path, format)
-      expect(verifyFile(path, { spec, levels: [level] }).results[0]?.verdict).toBe(verdict)
+      expect(verifyFile(path, { spec, levels: [level], accept: ['unread-updates'] }).results[0]?.verdict).toBe(verdict)
     }
   })
 

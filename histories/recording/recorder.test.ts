@@ -236,7 +236,10 @@ describe('histories of random clients', () => {
         await Promise.race([Promise.all(running), ticks(200)])
         operations(record.history)
         operationsOf(record.history, register as unknown as Spec)
-        const result = verify(record.history, register, { initial: 0, accept: ['no-reads', 'no-updates', 'mostly-unanswered'] })
+        const result = verify(record.history, register, {
+          initial: 0,
+          accept: ['no-reads', 'no-updates', 'unread-updates', 'mostly-unanswered'],
+        })
         expect(result.verdict).toBe(record.history.some(({ type }) => type === 'ok') ? 'holds' : 'unknown')
       }),
       { numRuns: effort(1000) },

@@ -127,7 +127,7 @@ describe.each(['history.edn', 'history.json'])('the file %s of an assertion', (n
   ])('states %s', (_, spec, options, history, verdict) => {
     const checked = checkRecordedConsistency(history, 'linearizable', spec as Spec, { ...options, save })
     checked.save()
-    const accept = ['no-reads']
+    const accept = ['no-reads', 'unread-updates']
     expect([checked.verdict, historyKind(save), verifyFile(save, { accept }).results[0]?.verdict]).toEqual([verdict, 'operations', verdict])
     if (options.reading?.neverWritten === undefined) expect(verifyFile(save, { stream: true, accept }).results[0]?.verdict).toBe(verdict)
   })

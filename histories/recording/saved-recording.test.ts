@@ -71,7 +71,11 @@ describe.each(['jepsen-edn', 'jepsen-json', 'counterpoint'] as const)('a recordi
           .replace(/(time"?:? ?)\d+/g, '$10'),
       )
       expect(readHistoryFile(save(first, age)).history).toEqual(readHistoryFile(save(first)).history)
-      expect(summarize(verifyFile(save(first, age), { ...merging(reader), initial: 1 }))).toEqual(['unknown', 'unordered-calls'])
+      expect(summarize(verifyFile(save(first, age), { ...merging(reader), initial: 1 }))).toEqual([
+        'unknown',
+        'unread-updates',
+        'unordered-calls',
+      ])
     })
 
     it('but not with itself', async () => {

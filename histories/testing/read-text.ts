@@ -1,4 +1,5 @@
 /** Test helpers for histories given as text. */
+import type { AcceptOptions } from '../../core/check-options.ts'
 import { type HistoryEvent, isHistoryError } from '../../properties/index.ts'
 import { type ReadHistory, type ReadOptions, readHistory } from '../reading/read.ts'
 
@@ -29,4 +30,9 @@ export function errorOf(read: () => unknown): string {
     throw error
   }
   return 'no error'
+}
+
+/** Returns the options with the gap `unread-updates` accepted, for a history that is too short to test its updates. */
+export function acceptUnread<Options extends object>(options: Options & AcceptOptions): Options & AcceptOptions {
+  return { ...options, accept: ['unread-updates', ...(options.accept ?? [])] }
 }

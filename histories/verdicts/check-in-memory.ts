@@ -30,6 +30,7 @@ export function checkInMemory(check: FileCheck, levels: readonly LevelName[]): F
       statedReading,
       isStartKnown: isStartKnown(spec, options, open.header),
       operations,
+      listOperations: () => operations,
       listEvents: () => history,
       recheck: (other, otherLevel = level) =>
         checkWithTimes(open, history, operations, other, withTimeLeft({ ...options, level: otherLevel, evidence: 'any' }, first.seconds)),

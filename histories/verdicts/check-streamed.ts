@@ -20,7 +20,8 @@ import type {
   VerifyOperationsOptions,
 } from '../../properties/index.ts'
 import { LinearizabilityStream } from '../../properties/linearizability/stream.ts'
-import { operationsOf } from '../../properties/operation.ts'
+import { operationOf, operationsOf } from '../../properties/operation.ts'
+import { markResultReal } from '../../properties/result-convention.ts'
 import type { StartingPoint } from '../../properties/review/history-survey.ts'
 import { reviewObjects } from '../../properties/review/objects.ts'
 import { listCaveats } from '../../properties/review/rule.ts'
@@ -98,6 +99,7 @@ export function checkStreamed(check: FileCheck, reopen: () => HistoryFiles, canH
     statedReading: check.statedReading,
     isStartKnown: isStartKnown(spec, options, open.header),
     operations,
+    listOperations: () => readCompleted(reopen().events, spec, reading, survey.hasRealResults),
     listEvents: () => prefix,
     recheck: (other) => pass(reopen().events, other),
   })
@@ -181,6 +183,26 @@ function readPrefix(events: Iterable<HistoryEvent<Value>>, length: number): Hist
     if (prefix.length === length) break
   }
   return prefix
+}
+
+/** Yields the operations of a well-formed history that have a completion, in the order of those. */
+function* readCompleted(
+  events: Iterable<HistoryEvent<Value>>,
+  spec: Spec,
+  reading: Reading,
+  hasRealResults: boolean,
+): Generator<Operation> {
+  const invocations = new Map<number | string, HistoryEvent<Value>>()
+  for (const event of events) {
+    const invocation = invocations.get(event.process)
+    if (invocation === undefined) {
+      invocations.set(event.process, event)
+      continue
+    }
+    invocations.delete(event.process)
+    const operation = operationOf(invocation.index, invocation, event, spec, reading)
+    if (operation !== null) yield hasRealResults ? markResultReal(operation, invocation, spec) : operation
+  }
 }
 
 /** Adds evidence to a streamed violation by checking the operations that lead to it in memory. */

@@ -141,7 +141,9 @@ describe('a table with a version column', () => {
     const path = saveTable('op,value,version', 'put,a,0', 'put,b,0')
     expect(verifyFile(path)).toMatchObject({
       results: [{ verdict: 'unknown' }],
-      gaps: [{ name: 'unclear-meaning:version', remedy: expect.stringContaining('--model versioned-key-value') }],
+      gaps: expect.arrayContaining([
+        expect.objectContaining({ name: 'unclear-meaning:version', remedy: expect.stringContaining('--model versioned-key-value') }),
+      ]),
     })
     expect(check(path, versionedKeyValue)).toBe('versioned-key-value violated')
   })

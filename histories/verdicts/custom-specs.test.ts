@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { type Completion, defineSpec, type HistoryEvent, type Spec, taggedKeyValue, type Value, verify } from '../../properties/index.ts'
+import { acceptUnread } from '../testing/read-text.ts'
 import { type FileVerdict, type VerifyFileOptions, verifyFile } from './verify-file.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'custom-specs-'))
@@ -42,8 +43,12 @@ describe('the failures of a custom specification', () => {
   })
 
   it('are reported as omitted by verify', () => {
-    expect(verify(sequence(fill, failedFill), tank).untested).toEqual([expect.stringContaining('The failures of fill were omitted')])
-    expect(verify(sequence(fill, failedFill), tank, { reading: { fail: 'did-not-happen' } }).untested).toEqual([])
+    expect(verify(sequence(fill, failedFill), tank, { accept: ['unread-updates'] }).untested).toEqual([
+      expect.stringContaining('The failures of fill were omitted'),
+    ])
+    expect(verify(sequence(fill, failedFill), tank, { reading: { fail: 'did-not-happen' }, accept: ['unread-updates'] }).untested).toEqual(
+      [],
+    )
   })
 
   it('are checked if the first refusal comes late in the history', () => {
@@ -84,9 +89,9 @@ it('refuses a missing partition if a streamed check stops at a violation', () =>
 const reading = { fail: 'observed' } as const
 
 describe.each<[string, (history: HistoryEvent<Value>[]) => string | undefined]>([
-  ['verify', (history) => verify(history, taggedKeyValue, { reading }).verdict],
-  ['a file', (history) => check(history, taggedKeyValue, { reading }).results[0]?.verdict],
-  ['a stream', (history) => check(history, taggedKeyValue, { reading, stream: true }).results[0]?.verdict],
+  ['verify', (history) => verify(history, taggedKeyValue, acceptUnread({ reading })).verdict],
+  ['a file', (history) => check(history, taggedKeyValue, acceptUnread({ reading })).results[0]?.verdict],
+  ['a stream', (history) => check(history, taggedKeyValue, acceptUnread({ reading, stream: true })).results[0]?.verdict],
 ])('the status 409 in %s', (_, verdictOf) => {
   const create: Step = ['put', ['a', null], { etag: 'e1' }]
 

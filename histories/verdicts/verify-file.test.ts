@@ -37,7 +37,7 @@ describe('verifyFile', () => {
       results: [{ verdict: 'holds', level: 'linearizable', operations: 2 }],
     })
     expect(verifyText(stale)).toMatchObject({ results: [{ verdict: 'violated', decision: { failing: { f: 'read', output: 0 } } }] })
-    expect(verifyText(edn('0 :invoke :cas [0 1]', '0 :ok :cas [0 1]'), { initial: 0 })).toMatchObject({
+    expect(verifyText(edn('0 :invoke :cas [0 1]', '0 :ok :cas [0 1]'), { initial: 0, accept: ['unread-updates'] })).toMatchObject({
       model: 'cas-register',
       results: [{ verdict: 'holds' }],
     })

@@ -40,9 +40,10 @@ describe.each(monitoredModels.map((one) => ({ ...one, name: one.model.name })))(
       const level = levels[property] as LevelName
       expect(verify(events, spec, { level, versions: 'sequential' }).verdict, strategy).toBe('violated')
       if (strategy === 'bfs')
-        expect(verify(events.slice(0, -1), spec, { level, versions: 'sequential', accept: ['no-reads', 'no-updates'] }).verdict).toMatch(
-          /^(holds|inapplicable)$/,
-        )
+        expect(
+          verify(events.slice(0, -1), spec, { level, versions: 'sequential', accept: ['no-reads', 'no-updates', 'unread-updates'] })
+            .verdict,
+        ).toMatch(/^(holds|inapplicable)$/)
     }
   })
 
@@ -55,7 +56,7 @@ describe.each(monitoredModels.map((one) => ({ ...one, name: one.model.name })))(
       const violated = new Set(run.checkState(states.at(-1) ?? []).flatMap(({ property, kind }) => (kind === 'always' ? [property] : [])))
       const events = historyAlong(filled, steps, 'ops')
       for (const [property, level] of Object.entries(levels)) {
-        const { verdict } = verify(events, spec, { level, versions: 'sequential', accept: ['no-reads', 'no-updates'] })
+        const { verdict } = verify(events, spec, { level, versions: 'sequential', accept: ['no-reads', 'no-updates', 'unread-updates'] })
         // A monitor treats a history with nothing to check as valid.
         const expected = verdict === 'unknown' ? 'holds' : verdict
         expect(violated.has(property) ? 'violated' : 'holds').toBe(expected)
@@ -110,7 +111,7 @@ describe('local reads at backups', () => {
     const { trace } = check(primaryBackupRegister).properties['staleRead'] ?? {}
     const events = historyAlong(program(primaryBackupRegister), trace?.steps ?? [], 'ops')
     expect(verify(events, register).verdict).toBe('violated')
-    expect(verify(events, register, { level: 'sequential' }).verdict).toBe('holds')
+    expect(verify(events, register, { level: 'sequential', accept: ['unread-updates'] }).verdict).toBe('holds')
   })
 
   it.each(['readYourWrites', 'monotonicReads', 'sequential'])('violate %s if clients switch replicas', (property) => {

@@ -29,7 +29,7 @@ describe('the history monitor for a key-value that starts as ""', () => {
     const monitor = history(keyValue, { initial: '' })
     const last = events.reduce((value, event) => applyEvent(monitor.events, value, event), monitor.initial)
     expect(monitor.queries.linearizable(last) === true ? 'holds' : 'violated').toBe(verdict)
-    expect(verify(events, keyValue, { initial: '' }).verdict).toBe(verdict)
+    expect(verify(events, keyValue, { initial: '', accept: ['unread-updates'] }).verdict).toBe(verdict)
   })
 })
 

@@ -38,7 +38,7 @@ describe('the sessions monitor for a register', () => {
             level,
             versions: 'sequential',
             evidence: 'any',
-            accept: ['no-reads', 'no-updates'],
+            accept: ['no-reads', 'no-updates', 'unread-updates'],
           })
           // The monitor treats a history with nothing to check as holding.
           const expected = verdict === 'unknown' || verdict === 'inapplicable' ? 'holds' : verdict

@@ -10,7 +10,7 @@ import { realTimeAssumption } from './write-order.ts'
 const orders = ['real-time', 'sequential'] as const
 
 function check(level: SessionLevel, text: string, options: VerifyOptions = {}): VerifiedHistory {
-  return verify(parseLitmus(text), text.includes('append') ? log : set, { level, ...options })
+  return verify(parseLitmus(text), text.includes('append') ? log : set, { level, accept: ['unread-updates'], ...options })
 }
 
 /** A rule, a history that breaks it, and a similar history that obeys it. */

@@ -49,7 +49,7 @@ describe('LinearizabilityStream', () => {
           initial,
           reading: { fail: 'observed' },
           algorithm: 'general',
-          accept: ['no-reads', 'no-updates'],
+          accept: ['no-reads', 'no-updates', 'unread-updates'],
         })
         verdicts.add(decision.verdict)
         expect(decision.verdict).toBe(whole.verdict)

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import type { Completion, EventList } from '../history.ts'
 import { casRegister, defineSpec, register, tableOf, transactionsOf, type Value, verify, verifyCounter, verifyIsolation } from '../index.ts'
+import type { Spec } from '../spec.ts'
+import { specs } from '../specs/index.ts'
 
 interface Call {
   readonly f: string
@@ -68,12 +70,73 @@ describe('an outage', () => {
   })
 })
 
-it('reads that miss every updated key are a gap, unless the history is short', () => {
-  const check = (count: number, ...others: Call[]) =>
-    verify(createHistory(repeat(count, { f: 'write', input: 1, key: 1 }), repeat(count, { f: 'read', key: '1' }), others), register)
-  expect(listGaps(check(20))).toEqual(['unread-updates'])
-  expect(listGaps(verify(createHistory(repeat(20, { f: 'write', input: 1 })), register))).toEqual(['unread-updates'])
-  expect([check(19).verdict, check(20, { f: 'read', key: 1, output: 1 }).verdict]).toEqual(['holds', 'holds'])
+describe('a history in which no result depends on an update', () => {
+  const [write, enqueue, increment, acquire] = [
+    { f: 'write', input: 1 },
+    { f: 'enqueue', input: 1 },
+    { f: 'increment', input: 1 },
+    { f: 'acquire' },
+  ]
+  const getSpec = (name: string) => specs.get(name) as Spec
+  const add = (input: number): Call => ({ f: 'add', input, output: true })
+
+  it.each<[string, string, Call[]]>([
+    ['one write', 'register', [write]],
+    ['a read before the write', 'register', [{ f: 'read' }, write]],
+    ['a write of the initial value', 'register', [{ f: 'write' }, { f: 'read' }]],
+    ['increments without results', 'counter', repeat(50, increment)],
+    ['increments that echo distinct amounts', 'counter', [increment, { f: 'increment', input: 2 }]],
+    ['enqueues alone', 'queue', repeat(50, enqueue)],
+    ['additions of distinct elements', 'set', [add(1), add(2)]],
+    ['one acquisition', 'mutex', [acquire]],
+    ['an acquisition, and one that timed out', 'mutex', [acquire, { ...acquire, type: 'info' }]],
+    ['a failure of another lock', 'mutex', [acquire, { ...acquire, type: 'fail', key: 'other' }]],
+    ['a failure that no state explains', 'register', [write, { ...write, type: 'fail' }]],
+    ['one ID', 'unique-ids', [{ f: 'generate', output: 7 }]],
+  ])('is a gap if it has %s', (_, name, calls) => {
+    expect(verify(createHistory(calls), getSpec(name))).toMatchObject({ verdict: 'unknown', gaps: [{ name: 'unread-updates' }] })
+  })
+
+  it.each<[string, string, Call[]]>([
+    ['a read of a write', 'register', seeding],
+    ['only reads', 'register', [{ f: 'read' }]],
+    ['increments with totals', 'counter', [1, 2].map((output) => ({ f: 'increment', output }))],
+    ['increments and decrements that cancel', 'counter', [increment, { f: 'decrement', input: 1 }, { f: 'read', output: 0 }]],
+    ['a read after a deletion', 'key-value', [{ f: 'put', input: 1 }, { f: 'delete' }, { f: 'get' }]],
+    [
+      'writes that return previous values',
+      'register',
+      [
+        { ...write, output: null },
+        { f: 'write', input: 2, output: 1 },
+      ],
+    ],
+    ['a refused acquisition', 'mutex', [acquire, { ...acquire, type: 'fail' }]],
+    ['distinct IDs', 'unique-ids', [7, 8].map((output) => ({ f: 'generate', output }))],
+    ['growing numbers', 'growing', [7, 8].map((output) => ({ f: 'next', output }))],
+  ])('is not one with %s', (_, name, calls) => {
+    expect(verify(createHistory(calls), getSpec(name))).toMatchObject({ verdict: 'holds', gaps: [] })
+  })
+
+  it('names the first keys if the reads miss the updated ones', () => {
+    const { gaps } = verify(createHistory({ ...write, key: 1 }, { f: 'read', key: '1' }), register)
+    expect(gaps).toMatchObject([{ cause: expect.stringContaining('The first read is of "1", and the first update of 1.') }])
+  })
+
+  it('is a gap at a weak level if its only read is stale', () => {
+    expect(listGaps(verify(createHistory(write, { f: 'read' }), register, { level: 'sequential' }))).toEqual(['unread-updates'])
+  })
+
+  it('is a gap if its transactions read no key that they write', () => {
+    const check = (key: string) => {
+      const history = createHistory(
+        { f: 'txn', input: [['w', 'x', 1]] },
+        { f: 'txn', input: [['r', key, null]], output: [['r', key, key === 'x' ? 1 : null]] },
+      )
+      return listGaps(verifyIsolation(tableOf(transactionsOf(history))))
+    }
+    expect([check('x'), check('y')]).toEqual([[], ['unread-updates']])
+  })
 })
 
 describe('a refusal that a specification defines', () => {

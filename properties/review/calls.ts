@@ -7,7 +7,7 @@ import type { EventList, HistoryEvent } from '../history.ts'
 import { getRecording } from '../recording.ts'
 
 /** The number of calls from which a proportion is taken for a mistake. A short generated history may have any by chance. */
-export const manyCalls = 20
+const manyCalls = 20
 
 /** The share of the calls, or of the time, that counts as nearly all. */
 const nearlyAll = 0.9
@@ -68,6 +68,7 @@ export class AnswerTally {
 /** The error of a call, or of `count` calls. */
 interface CallError {
   readonly f: string
+  readonly type?: HistoryEvent['type']
   readonly error?: string
   readonly count?: number
 }
@@ -95,7 +96,7 @@ export function completeCaveats(parts: readonly Caveats[], { errors, recorded }:
   const isKnown = recorded === undefined || parts.some(({ gaps }) => gaps?.some(({ name }) => name === 'mostly-unanswered'))
   const answers = isKnown ? {} : reviewAnswers(recorded.finished, recorded.answered)
   const { gaps, untested, warnings } = mergeCaveats([...parts, answers, reviewPendingCalls(recorded)])
-  return { gaps: gaps.map((gap) => explainByErrors(gap, errors)), untested, warnings }
+  return { gaps: gaps.map((gap) => explainByErrors(gap, errors, recorded !== undefined)), untested, warnings }
 }
 
 /** Reviews the calls of a recorder that have not returned, which usually means that an `await` is missing. */
@@ -108,13 +109,19 @@ function reviewPendingCalls({ finished, pending }: CallSummary['recorded'] = { f
   }
 }
 
-function explainByErrors(gap: Gap, errors: readonly CallError[]): Gap {
-  const isAboutAll = ['no-reads', 'no-updates', 'mostly-unanswered'].includes(getGapKind(gap))
+function explainByErrors(gap: Gap, errors: readonly CallError[], isRecorded: boolean): Gap {
+  const isAboutAll = ['no-reads', 'no-updates', 'mostly-unanswered', 'unread-updates'].includes(getGapKind(gap))
+  const relevant = errors.filter(
+    ({ f, error }) => typeof error === 'string' && (isAboutAll || gap.name === formatGapName('never-answered', f)),
+  )
   const counts = new Map<string, number>()
-  for (const { f, error, count = 1 } of errors)
-    if (typeof error === 'string' && (isAboutAll || gap.name === formatGapName('never-answered', f)))
-      counts.set(error, (counts.get(error) ?? 0) + count)
+  for (const { error = '', count = 1 } of relevant) counts.set(error, (counts.get(error) ?? 0) + count)
   const [commonest] = [...counts].sort((a, b) => b[1] - a[1])
   if (commonest === undefined) return gap
-  return { ...gap, cause: `${gap.cause} The commonest error, in ${plural(commonest[1], 'call')}, was "${visible(commonest[0])}".` }
+  const [text, count] = commonest
+  const cause = `${gap.cause} The commonest error, in ${plural(count, 'call')}, was "${visible(text)}".`
+  const mayBeRefusal = isRecorded && relevant.some(({ type, error }) => type === 'info' && error === text)
+  return { ...gap, cause, remedy: mayBeRefusal ? `${gap.remedy} ${refusalRemedy}` : gap.remedy }
 }
+
+const refusalRemedy = "If the error is a refusal, as of a busy lock, let the recorder's option errors return 'fail' for it."

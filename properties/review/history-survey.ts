@@ -2,21 +2,20 @@
  * Collects, in one pass over a history, the facts that decide how it is interpreted and that its caveats report. It works on events and
  * uses bounded memory, so it serves both in-memory and streamed histories.
  */
-import { type Caveats, mergeCaveats } from '../../core/caveats.ts'
-import { createGap } from '../../core/gaps.ts'
+import type { Caveats } from '../../core/caveats.ts'
 import type { Reading } from '../../core/history-options.ts'
-import { keyOf, type Value } from '../../core/value.ts'
+import type { Value } from '../../core/value.ts'
 import { keyValueWithEmptyAsMissing, storesEmptyText } from '../empty-as-missing.ts'
 import type { HistoryEvent, PairingListener } from '../history.ts'
 import { isWithoutEffect, returnsValue } from '../operation.ts'
 import { classifyText } from '../outcome-fields.ts'
 import { classifyResult } from '../result-convention.ts'
 import { isRefusal } from '../signature.ts'
-import type { Spec } from '../spec.ts'
+import type { Operation, Spec } from '../spec.ts'
 import { isCustomSpec } from '../specs/index.ts'
 import { keyValue } from '../specs/key-value.ts'
 import { resolveLockExpiry } from '../specs/lock.ts'
-import { AnswerTally, type CallCounts, manyCalls } from './calls.ts'
+import { AnswerTally, type CallCounts } from './calls.ts'
 import { ConflictStatuses } from './conflict-statuses.ts'
 import { withDeletedAsInitial } from './deleted-as-initial.ts'
 import { UpdateResults } from './update-results.ts'
@@ -36,8 +35,8 @@ export interface StartingPoint {
   readonly initial: Value | undefined
 }
 
-/** The most keys that are kept to find one that is both read and updated. */
-const maxKeys = 10_000
+/** The most entries of `omittedUpdates`. */
+const maxOmittedUpdates = 1000
 
 export class HistorySurvey implements PairingListener {
   readonly reading: Reading
@@ -52,16 +51,13 @@ export class HistorySurvey implements PairingListener {
   hasAcknowledgedUpdate = false
   /** The number of reads of nil that the reading leaves out. */
   unknownReads = 0
+  /** The first updates whose failures the reading leaves out, as if they had succeeded with an unknown result. */
+  readonly omittedUpdates: Operation[] = []
   readonly #spec: Spec
   readonly #open = new Map<number | string, HistoryEvent>()
   /** The operations with a failure that may have been a refusal by the object. */
   readonly #failed = new Set<string>()
   readonly #answers = new AnswerTally()
-  /** The keys of the successful reads and updates, and their numbers. It is null once a key has both, or there are too many keys. */
-  #keyUses: Record<'reads' | 'updates', { readonly keys: Set<string>; count: number }> | null = {
-    reads: { keys: new Set(), count: 0 },
-    updates: { keys: new Set(), count: 0 },
-  }
   #readsNull = false
   #storesEmptyText = false
 
@@ -101,14 +97,16 @@ export class HistorySurvey implements PairingListener {
     const calls = this.calls.get(invocation.f) as OperationCalls
     const { isObserver } = calls
     const hasFailed = type === 'fail' || isRefusal(invocation, event, this.#spec)
-    if (hasFailed && !isWithoutEffect(f, event, { fail: 'observed' })) this.#failed.add(f)
+    if (hasFailed && !isWithoutEffect(f, event, { fail: 'observed' })) {
+      this.#failed.add(f)
+      if (!isObserver && isWithoutEffect(f, event, this.reading)) this.#addOmittedUpdate(invocation, event)
+    }
     this.conflictStatuses.add(invocation, event, this.#spec)
     const isMiss = isObserver && value === null && this.#spec.allowsMisses
     if (isObserver && type === 'ok' && value === null && this.reading.nil === 'unknown' && event.observed !== true) this.unknownReads++
     else if (hasFailed ? !isObserver && !isWithoutEffect(f, event, this.reading) : type === 'ok' && !isMiss) calls.hasResult = true
     if (type === 'ok' || (type === 'fail' && this.#isAnswer(event, isObserver))) this.#answers.addAnswer(calls, event.time)
     if (type !== 'ok') return
-    this.#addKeyUse(invocation, isObserver)
     if (isObserver) {
       if (value === null) this.#readsNull = true
       else if (value === '' && event.observed === true) this.#storesEmptyText = true
@@ -132,36 +130,27 @@ export class HistorySurvey implements PairingListener {
     )
   }
 
-  #addKeyUse({ key = null }: HistoryEvent, isRead: boolean): void {
-    if (this.#keyUses === null) return
-    const { reads, updates } = this.#keyUses
-    const own = isRead ? reads : updates
-    const other = isRead ? updates : reads
-    const name = keyOf(key)
-    own.keys.add(name)
-    own.count++
-    if (other.keys.has(name) || own.keys.size > maxKeys || this.#spec.partition !== undefined) this.#keyUses = null
+  #addOmittedUpdate({ process, key, f, value = null, index: call, time }: HistoryEvent, failure: HistoryEvent): void {
+    if (this.omittedUpdates.length === maxOmittedUpdates) return
+    const times = time === undefined || failure.time === undefined ? {} : { callTime: time, returnTime: failure.time }
+    const input = value as Value
+    this.omittedUpdates.push({
+      id: call,
+      process,
+      key,
+      f,
+      input,
+      output: undefined,
+      completion: 'ok',
+      call,
+      return: failure.index,
+      ...times,
+    })
   }
 
-  /** Returns the caveats about calls that got no answer, and about reads that could not have seen an update. */
+  /** Returns the caveats about calls that got no answer. */
   reviewCalls(): Caveats {
-    const answers = this.#answers.review(this.calls.values())
-    const { reads, updates } = this.#keyUses ?? {}
-    const isBlind =
-      !isCustomSpec(this.#spec) && !this.updateResults.hasResults && [...this.calls.keys()].every((f) => f === 'write' || f === 'put')
-    if (
-      reads === undefined ||
-      updates === undefined ||
-      updates.count < manyCalls ||
-      (reads.count < manyCalls && !(isBlind && this.#spec.access))
-    )
-      return answers
-    const [[read], [updated]] = [reads.keys, updates.keys]
-    const cause =
-      read === undefined
-        ? 'The history only writes.'
-        : `No key is both read and updated. The first read is of ${read}, and the first update of ${updated}.`
-    return mergeCaveats([answers, { gaps: [createGap('unread-updates', { cause })] }])
+    return this.#answers.review(this.calls.values())
   }
 
   /**

@@ -1,16 +1,31 @@
-/** Finds out whether any read and any update has succeeded in a history of objects. */
-import { equal } from '../../core/value.ts'
-import { type ConsistencyResult, isUnopposed } from '../decision.ts'
+/** Finds out whether any read and any update has succeeded in a history of objects, and whether any result depends on an update. */
+import { Budget } from '../../core/budget.ts'
+import { resolveLimits, withTimeLeft } from '../../core/history-options.ts'
+import { keyOf } from '../../core/value.ts'
+import { type ConsistencyResult, isUnopposed, withLimitReached } from '../decision.ts'
 import { returnsValue } from '../operation.ts'
-import { validateOutcomes } from '../outcomes.ts'
 import { resolveInitialState } from '../signature.ts'
-import type { Apply, Spec } from '../spec.ts'
+import { SpecTimer } from '../spec-call.ts'
+import { isInformativeWatch } from '../specs/etcd-watches.ts'
+import { type Dependence, ForgetfulStore } from './forgetful-store.ts'
 import type { ObjectContext } from './object-context.ts'
 import type { Revision } from './rule.ts'
-import { type Activity, decideVacuity, describeFailedCalls } from './vacuity.ts'
+import { type Activity, decideVacuity, describeFailedCalls, describeUnreadUpdates } from './vacuity.ts'
 
-export function reviewObjectActivity(result: ConsistencyResult, context: ObjectContext): Revision {
-  return isUnopposed(result) ? decideVacuity(surveyReads(context), surveyUpdates(result, context)) : undefined
+export function reviewObjectActivity(result: ConsistencyResult, context: ObjectContext): Revision<ConsistencyResult> {
+  if (!isUnopposed(result)) return undefined
+  const { survey, spec, options } = context
+  const updates = [...survey.calls.values()].filter(({ f }) => !spec.observers.has(f))
+  if (updates.length === 0) return decideVacuity(surveyReads(context), 'not-tried')
+  const timer = new SpecTimer(new Budget(resolveLimits(withTimeLeft(options, result.seconds))))
+  const timed = timer.run(() => findDependence(result, context))
+  if ('limit' in timed) return { result: withLimitReached(result, timed.limit) }
+  if (timed.value === 'certain') return decideVacuity(surveyReads(context), 'succeeded', 'seen')
+  // If a specification declares no observers, its reads count as updates.
+  const onlyReads = timed.value === 'unchanged' && spec.observers.size === 0
+  if (survey.hasAcknowledgedUpdate)
+    return decideVacuity(surveyReads(context), 'succeeded', onlyReads ? undefined : { cause: explainIndependence(context) })
+  return decideVacuity(surveyReads(context), describeFailedCalls(updates.filter(({ hasResult }) => !hasResult)))
 }
 
 /** The reads are the observers that were invoked or, if there are none, the other operations that return a value, such as `dequeue`. */
@@ -31,32 +46,24 @@ function surveyReads({ survey, spec, operations }: ObjectContext): Activity {
   }
 }
 
-/** Without an acknowledged update, one has taken effect only if objects that never change cannot explain the results. */
-function surveyUpdates({ level }: ConsistencyResult, { survey, spec, options, operations, recheck }: ObjectContext): Activity {
-  if (survey.hasAcknowledgedUpdate) return 'succeeded'
-  const failed = [...survey.calls.values()].filter(({ f, hasResult }) => !hasResult && !spec.observers.has(f))
-  if (failed.length === 0) return 'not-tried'
-  // A register shows a change in the values that were read, which saves the second check.
+function findDependence({ level }: ConsistencyResult, context: ObjectContext): Dependence {
+  const { survey, spec, options, operations, listOperations, recheck } = context
+  // Watches are compared with the updates outside the operations of the specification.
+  if (spec.compareWatches !== undefined && operations.some(isInformativeWatch)) return 'certain'
   const initial = resolveInitialState(spec, options.initial)
-  if (operations.some((operation) => !equal(spec.access?.(operation).reads ?? initial, initial))) return 'succeeded'
-  // Both levels compare every result with the constant state, but only `sequential` applies to a history without times.
-  const { verdict } = recheck(withConstantState(spec), level === 'linearizable' || spec.timed ? 'linearizable' : 'sequential')
-  return verdict === 'violated' ? 'succeeded' : describeFailedCalls(failed)
+  const store = new ForgetfulStore(survey.updateResults.withPreviousValues(spec, initial), initial)
+  const dependence = store.findDependence(listOperations(), survey.omittedUpdates)
+  const isProven = dependence === 'undone' && (level === 'linearizable' || recheck(spec, 'linearizable').verdict === 'holds')
+  return isProven ? 'certain' : dependence
 }
 
-/** Returns the specification in which no update changes the state, and none with an unknown outcome takes place. */
-function withConstantState(spec: Spec): Spec {
-  const restrict = (f: string, apply: Apply): Apply => {
-    const restricted: Apply = (state, input, operation) => {
-      const outcomes = operation.completion === 'info' ? [] : validateOutcomes(apply(state, input, operation), f, spec)
-      const kept = typeof outcomes === 'string' ? [] : outcomes.filter(({ state: next = state }) => equal(next, state))
-      return kept.length > 0 ? kept : 'the state is constant'
-    }
-    // The number of parameters decides how the events of a stream are read; see `repeatsArgument`.
-    return Object.defineProperty(restricted, 'length', { value: apply.length })
+function explainIndependence({ spec, listOperations }: ObjectContext): string {
+  let read: string | undefined
+  let updated: string | undefined
+  for (const { f, key = null } of listOperations()) {
+    if (spec.observers.has(f)) read ??= keyOf(key)
+    else updated ??= keyOf(key)
+    if (read !== undefined && updated !== undefined) break
   }
-  const operations = Object.entries(spec.operations).map(([f, apply]) => [f, spec.observers.has(f) ? apply : restrict(f, apply)])
-  // These shortcuts of the search describe the original updates.
-  const { addition: _, unconditional: __, ...general } = spec
-  return { ...general, operations: Object.fromEntries(operations), access: null, monitors: [] }
+  return describeUnreadUpdates(read, updated)
 }

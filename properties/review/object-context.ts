@@ -18,6 +18,8 @@ export interface ObjectContext {
   readonly isStartKnown: boolean
   /** The operations that were checked. A stream has only those of the violating object up to the violation, or none. */
   readonly operations: readonly Operation[]
+  /** Returns all completed operations, and possibly the others. A stream reads its file again. */
+  readonly listOperations: () => Iterable<Operation>
   /** Returns the events from which `operations` were built. */
   readonly listEvents: () => History
   /** Checks the whole history against another specification, by default at the same level. A stream has only `linearizable`. */

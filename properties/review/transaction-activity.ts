@@ -1,5 +1,4 @@
 /** Finds out whether any read and any update has succeeded in a history of transactions. */
-import { createGap } from '../../core/gaps.ts'
 import { keyOf } from '../../core/value.ts'
 import {
   aborted,
@@ -10,9 +9,8 @@ import {
   unknownOutcome,
   unknownVersion,
 } from '../isolation/table/transaction-table.ts'
-import { manyCalls } from './calls.ts'
 import type { Revision } from './rule.ts'
-import { type Activity, decideVacuity } from './vacuity.ts'
+import { type Activity, decideVacuity, describeUnreadUpdates } from './vacuity.ts'
 
 /**
  * Decides whether the transactions have tested anything. A step that throws is never recorded, so any transaction that did not commit may
@@ -40,11 +38,18 @@ export function reviewTransactionActivity(table: TransactionTable): Revision {
     }
   }
   const write = initializer === undefined ? 'a write' : 'a write, apart from the initial rows'
-  return decideVacuity(toActivity(hasRead, hasTriedRead, 'the result of a read'), toActivity(hasUpdated, hasTriedUpdate, write))
+  return decideVacuity(
+    toActivity(hasRead, hasTriedRead, 'the result of a read'),
+    toActivity(hasUpdated, hasTriedUpdate, write),
+    hasUpdated ? surveyEffects(table) : undefined,
+  )
 }
 
-/** Finds the gap of a history in which no read could have seen a write. A scan may see any key. */
-export function reviewUnreadWrites({
+/**
+ * Returns `seen` if a key is both read and written, and otherwise the cause of the gap. A scan may see any key. The read need not return
+ * the write: of two transactions that would form a write skew, a correct store aborts one, and a forgetful store commits both.
+ */
+function surveyEffects({
   count,
   recorded = count,
   status,
@@ -53,27 +58,21 @@ export function reviewUnreadWrites({
   key,
   keys,
   scans = [],
-}: TransactionTable): Revision {
-  if (scans.length > 0) return undefined
+  initializer,
+}: TransactionTable): 'seen' | { cause: string } {
+  if (scans.length > 0) return 'seen'
   const [read, written] = [new Set<number>(), new Set<number>()]
-  let [reads, writes] = [0, 0]
   for (let t = 0; t < recorded; t++) {
-    if (status[t] === aborted) continue
+    if (t === initializer) continue
     for (let step = stepsFrom[t] as number; step < (stepsFrom[t + 1] as number); step++) {
       const isRead = kind[step] === readStep || kind[step] === readListStep
-      if ((isRead ? written : read).has(key[step] as number)) return undefined
+      if (!isRead && status[t] === aborted) continue
+      if ((isRead ? written : read).has(key[step] as number)) return 'seen'
       ;(isRead ? read : written).add(key[step] as number)
-      if (isRead) reads++
-      else writes++
     }
   }
-  if (writes < manyCalls || (reads > 0 && reads < manyCalls)) return undefined
-  const showFirst = ([first = 0]: Set<number>): string => keyOf(keys[first] ?? null)
-  const cause =
-    reads === 0
-      ? 'The history only writes.'
-      : `No key is both read and updated. The first read is of ${showFirst(read)}, and the first update of ${showFirst(written)}.`
-  return { standalone: { gaps: [createGap('unread-updates', { cause })] } }
+  const showFirst = ([first]: Set<number>): string | undefined => (first === undefined ? undefined : keyOf(keys[first] ?? null))
+  return { cause: describeUnreadUpdates(showFirst(read), showFirst(written)) }
 }
 
 function readsIndeterminateWrite(

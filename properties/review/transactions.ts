@@ -11,7 +11,7 @@ import type { IsolationResult, LevelResult } from '../isolation/result.ts'
 import { type TransactionTable, unknownOutcome, writeStep } from '../isolation/table/transaction-table.ts'
 import { reviewAnswers } from './calls.ts'
 import { applyRules, type Review, type ReviewRule, type Revision } from './rule.ts'
-import { reviewTransactionActivity, reviewUnreadWrites } from './transaction-activity.ts'
+import { reviewTransactionActivity } from './transaction-activity.ts'
 
 type VersionOrder = Pick<InferOptions, 'versions'>
 
@@ -34,7 +34,6 @@ const rules: readonly ReviewRule<IsolationResult, TransactionContext>[] = [
   requireTimes,
   reviewExistingRows,
   (result, { table }) => (isViolated(result) ? undefined : reviewTransactionActivity(table)),
-  (result, { table }) => (isViolated(result) ? undefined : reviewUnreadWrites(table)),
   (result, { table: { count, recorded = count, status } }) => {
     const answered = status.subarray(0, recorded).filter((one) => one !== unknownOutcome).length
     return isViolated(result) ? undefined : { standalone: reviewAnswers(recorded, answered) }

@@ -57,9 +57,15 @@ export class UpdateResults {
     if (isFirstInformative || this.#updates.length < sampleLimit) this.#updates.push(update)
   }
 
-  /** Whether an update has returned something other than an acknowledgement or its argument. */
-  get hasResults(): boolean {
-    return this.#informative.size > 0
+  /** Returns the specification that also checks the results which may be previous values. A pass of `review` has verified those. */
+  withPreviousValues(spec: Spec, initial: Value): Spec {
+    const suspects = this.#selectSuspects([...this.#informative.keys()], initial)
+    return suspects.length === 0 ? spec : withCheckedResults(spec, suspects, 'previous')
+  }
+
+  /** Selects the operations whose results may be previous values. That of a cache may have expired. */
+  #selectSuspects(names: readonly string[], initial: Value): string[] {
+    return this.#spec.access === null || this.#spec.allowsMisses ? [] : names.filter((f) => this.#mayBePrevious(f, initial))
   }
 
   /**
@@ -86,8 +92,7 @@ export class UpdateResults {
     // Only these levels define the value that a write replaces.
     const isOrdered = result.level === 'linearizable' || result.level === 'sequential'
     const names = [...this.#informative.keys()].filter((f) => isOrdered || !this.#reportsExistence(f))
-    // The previous value of a cache may have expired.
-    const suspects = this.#spec.access === null || this.#spec.allowsMisses ? [] : names.filter((f) => this.#mayBePrevious(f, initial))
+    const suspects = this.#selectSuspects(names, initial)
     const ignored = names.filter((f) => !isOrdered || result.verdict !== 'holds' || !suspects.includes(f))
     const untested = ignored.map((f) => `The values that ${f} returned were not checked. If they do not matter, return or record null.`)
     if (result.verdict !== 'holds' || suspects.length === 0) return { untested }

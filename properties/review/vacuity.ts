@@ -7,7 +7,8 @@ import type { Revision } from './rule.ts'
  */
 export type Activity = 'succeeded' | 'not-tried' | { readonly failure: string }
 
-export function decideVacuity(reads: Activity, updates: Activity): Revision {
+/** @param effects whether a result depends on an update, or else the cause of the gap. It is absent if no update has succeeded. */
+export function decideVacuity(reads: Activity, updates: Activity, effects?: 'seen' | { readonly cause: string }): Revision {
   const gaps: Gap[] = []
   const closed: string[] = []
   const decide = (noun: 'read' | 'update', activity: Activity): void => {
@@ -16,7 +17,15 @@ export function decideVacuity(reads: Activity, updates: Activity): Revision {
   }
   decide('read', reads)
   decide('update', updates)
+  if (effects === 'seen') closed.push('unread-updates')
+  else if (effects !== undefined && gaps.length === 0) gaps.push(createGap('unread-updates', effects))
   return { gaps, closed }
+}
+
+/** Returns the cause of `unread-updates`, given the keys of the first read and of the first update. Those reveal a misspelt key. */
+export function describeUnreadUpdates(read: string | undefined, updated: string | undefined): string {
+  const keys = read === undefined || read === updated ? '' : ` The first read is of ${read}, and the first update of ${updated}.`
+  return `No result depends on an update, so a store that loses every update would pass too.${keys}`
 }
 
 /** Returns the activity of calls of which none succeeded. The text has no count, so that it is also true of a sample of histories. */

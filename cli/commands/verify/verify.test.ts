@@ -244,7 +244,7 @@ describe('several files', () => {
       '4 files: 1 hold, 1 violated, 0 unknown, 2 could not be read (checked in ? s)',
       '',
     ])
-    file('push.edn', edn(...done(0, 'push', '1')))
+    file('push.edn', edn(...done(0, 'push', '1'), [0, 'invoke', 'pop', 'nil'], [0, 'ok', 'pop', '1']))
     expect((await verify('push.edn', 'broken.edn', ...timeoutArguments)).status).toBe(2)
     const unknown = await verify('push.edn', ...timeoutArguments)
     expect(unknown.status).toBe(3)
@@ -292,7 +292,9 @@ describe('--merge', () => {
       timeUnit: 'ms',
     })
     // Without --merge, the reader's value could be the initial one.
-    expect((await verify('writer.jsonl', 'reader.jsonl')).stdout).toContain('2 files: 1 hold, 0 violated, 1 unknown')
+    expect((await verify('writer.jsonl', 'reader.jsonl', '--accept', 'unread-updates')).stdout).toContain(
+      '2 files: 1 hold, 0 violated, 1 unknown',
+    )
   })
 
   it('checks bounded staleness across files in the detected time unit', async () => {
@@ -479,7 +481,7 @@ export default defineSpec<number>({
 describe('--fail', () => {
   it("sets the meaning of failures per operation, on top of the format's defaults", async () => {
     file('cas.edn', edn(...written, [1, 'invoke', 'cas', '[1 2]'], [1, 'fail', 'cas', '[1 2]']))
-    expect((await verify('cas.edn')).status).toBe(0)
+    expect((await verify('cas.edn', '--accept', 'unread-updates')).status).toBe(0)
     expect((await verify('cas.edn', '--fail', 'cas=observed')).status).toBe(1)
     expect((await verify('cas.edn', '--fail', 'observed')).status).toBe(1)
     file('etcd.log', 'INFO  jepsen.util - 0\t:invoke\t:write\t1\nINFO  jepsen.util - 0\t:ok\t:write\t1\n')
@@ -564,7 +566,11 @@ describe('invalid input', () => {
 })
 
 describe('warnings', () => {
-  file('extra.edn', '{:process 0, :type :invoke, :f :write, :value 1, :zone "a"}\n{:process 0, :type :ok, :f :write, :value 1}\n')
+  file(
+    'extra.edn',
+    '{:process 0, :type :invoke, :f :write, :value 1, :zone "a"}\n{:process 0, :type :ok, :f :write, :value 1}\n' +
+      '{:process 0, :type :invoke, :f :read}\n{:process 0, :type :ok, :f :read, :value 1}\n',
+  )
   const ignored = 'The field "zone" was ignored.'
 
   it('are printed, and listed in JSON, for one file and for several', async () => {

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { errorOf, readText, summarizeEvents } from '../../testing/read-text.ts'
+import { acceptUnread, errorOf, readText, summarizeEvents } from '../../testing/read-text.ts'
 import { type VerifyFileOptions, verifyFile } from '../../verdicts/verify-file.ts'
 import { formatFieldMap, parseFieldMap } from '../field-map.ts'
 import { parseTimestamp } from '../time-unit.ts'
@@ -16,7 +16,7 @@ function save(text: string, name = 'h'): string {
 }
 
 function verdictOf(text: string, options: VerifyFileOptions = {}): string | undefined {
-  return verifyFile(save(text), { file: 'h', ...options }).results[0]?.verdict
+  return verifyFile(save(text), { file: 'h', ...acceptUnread(options) }).results[0]?.verdict
 }
 
 const csv = (...rows: string[]): string => ['client,op,value,start,end,error', ...rows].join('\n')
