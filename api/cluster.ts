@@ -31,7 +31,7 @@ import {
 import { warnOfUnusedEntries } from '../cluster/review.ts'
 import { searchCluster } from '../cluster/search.ts'
 import { describeOpenGaps, enforceFailOnWarning } from '../core/caveats.ts'
-import { withPrintedProgress } from '../core/progress.ts'
+import { createProgressPrinter, withPrintedProgress } from '../core/progress.ts'
 import { requireReplaceable } from '../io/output-file.ts'
 import type { MaelstromNode } from '../maelstrom/maelstrom-host.ts'
 import { listCallerFiles } from '../runtime/caller-files.ts'
@@ -69,7 +69,8 @@ export async function checkCluster(given: object): Promise<ClusterResult> {
   const locateStep = options.breakAt === undefined ? undefined : await createStepLocator(options.breakAt)
   const host = await createHost(options, listCallerFiles(checkCluster, 1))
   const searchOptions = options.quiet ? options : withPrintedProgress('checkCluster', options)
-  const found = await searchCluster(searchOptions, host, locateStep).finally(() => host.close?.())
+  const announce = options.quiet ? undefined : createProgressPrinter('checkCluster', options)
+  const found = await searchCluster(searchOptions, host, locateStep, announce).finally(() => host.close?.())
   if ('run' in found) throw await createClusterError(found, options.html)
   const result = warnOfUnusedEntries(found, options.accept)
   const reason = describeOpenGaps(result)

@@ -85,6 +85,13 @@ export class ConsistencyCheck {
     return addSentence(this.#violation ?? { property, message: 'the final reads have not returned' })
   }
 
+  /** Discards the final reads so far, because further calls or a fault have followed them. */
+  reopen(): void {
+    for (const event of this.#history.events) if (event.final) Object.assign(event, { final: false })
+    this.#awaited = this.#consistency.levels.filter((level) => settlingLevels.includes(level))
+    this.#round = this.#firstRoundMs = this.#violation = this.#failed = undefined
+  }
+
   /**
    * Decides the remaining levels once the run has ended, and reports a violation to the simulator. The result lacks the levels that needed
    * final reads, if the run ended without them.

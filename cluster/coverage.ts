@@ -7,6 +7,7 @@ import type { LevelName } from '../properties/levels/names.ts'
 import { findVacuity, mergeSampleCaveats, type SampleCaveats } from '../properties/review/sample.ts'
 import type { ClusterFaultKind } from './engine/plan.ts'
 import { createSample, mergeSamples, type RunSample } from './engine/sample.ts'
+import { mergeTrials, type TrialCoverage } from './trials/coverage.ts'
 
 /** The evidence for a consistency level in runs without a violation. */
 export interface LevelCoverage extends SampleCaveats {
@@ -22,6 +23,11 @@ export type LevelsCoverage = Partial<Record<LevelName, LevelCoverage>>
 
 export interface Coverage {
   readonly sample: RunSample
+  readonly trials: TrialCoverage
+  /** The number of runs that were neither a trial nor a survey. */
+  randomRuns: number
+  /** The names of the findings that have occurred, and that `accept` lists. */
+  readonly acceptedFindings: string[]
   /** The names of the calls that have returned something other than a refusal. */
   readonly acceptedCalls: string[]
   /** The last error of each call. It is text in a `BatchCoverage`. */
@@ -51,6 +57,9 @@ export function createCoverage(faults: readonly ClusterFaultKind[]): Coverage {
   const activity = { hasStoredData: false, hasStartedTimer: false }
   return {
     sample: createSample(faults),
+    trials: { made: 0, missed: 0, recoveryMs: {} },
+    randomRuns: 0,
+    acceptedFindings: [],
     acceptedCalls: [],
     errors: {},
     notes: [],
@@ -67,6 +76,9 @@ export function mergeCoverage(one: BatchCoverage, other: BatchCoverage): BatchCo
   const isUnusedInOther = (warning: string): boolean => other.unusedOptions.some((each) => each.split(';')[0] === warning.split(';')[0])
   return {
     sample: mergeSamples(one.sample, other.sample),
+    trials: mergeTrials(one.trials, other.trials),
+    randomRuns: one.randomRuns + other.randomRuns,
+    acceptedFindings: [...new Set([...one.acceptedFindings, ...other.acceptedFindings])],
     acceptedCalls: [...new Set([...one.acceptedCalls, ...other.acceptedCalls])],
     errors: { ...one.errors, ...other.errors },
     notes: [...new Set([...one.notes, ...other.notes])],

@@ -56,6 +56,16 @@ export interface CallEvent extends HistoryEvent<Untyped> {
 /** Receives the nodes that are up. Returns `true` if it holds; otherwise returns `false` or an explanation, or throws. */
 export type ClusterProperty<Node, Result> = (nodes: Node[], history: readonly CallEvent[]) => Result
 
+/** A condition of `eventually` with its own time limit. */
+export interface BoundedCondition<Condition> {
+  readonly holds: Condition
+  /** The virtual time after the last call and fault within which the condition must come true. It replaces every other limit. */
+  readonly withinMs: number
+}
+
+/** The conditions of `eventually`, by their names. */
+export type Conditions<Condition> = Readonly<Record<string, Condition | BoundedCondition<Condition>>>
+
 /** The state of a Raft node, as the option `raft` shows it. */
 export interface RaftState {
   /** `follower`, `precandidate`, `candidate`, `leader` or `learner`, in any letter case. */
@@ -84,7 +94,7 @@ export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'error
   /** Invariants, which are checked after every event. */
   readonly always?: Readonly<Record<string, ClusterProperty<Node, boolean | string>>>
   /** Conditions that must come true after the last call and fault. */
-  readonly eventually?: Readonly<Record<string, ClusterProperty<Node, boolean | string | Promise<boolean | string>>>>
+  readonly eventually?: Conditions<ClusterProperty<Node, boolean | string | Promise<boolean | string>>>
   /** The specification and the consistency levels of the calls, as in `{ spec: growOnlySet, levels: ['eventual'] }`. */
   readonly consistency?: ClusterConsistency
   /** The short form of `consistency` with this specification and the level `linearizable`. */
@@ -93,7 +103,10 @@ export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'error
   readonly raft?: (node: Node) => RaftState | null | undefined
   /** The properties of `raft` that are not checked, so that they hide no others. */
   readonly skipProperties?: readonly string[]
-  /** The names of the gaps that do not fail the check, and the native databases through which nodes may change real files, such as `lmdb`. */
+  /**
+   * The names of the gaps and findings that do not fail the check, and the native databases through which nodes may change real files, such
+   * as `lmdb`. `noFailure` stands for every uncaught error of a program.
+   */
   readonly accept?: readonly string[]
   /** The kinds of fault to inject. Defaults to all that the network allows, but `halfOpen` and `stop` only for programs. */
   readonly faults?: readonly (typeof selectableFaults)[number][]
@@ -102,7 +115,7 @@ export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'error
   /**
    * The number of runs. By default 5,000: fewer if they reach 10 million events or the nodes are processes, and up to 15,000 while they
    * stay below 1.5 million events. Unless this or `timeMs` is given, the search also stops after 30 seconds, or within
-   * 50 if it needs them for 100 runs.
+   * 50 if it needs them for its trials or for 100 runs. Trials count as runs.
    */
   readonly runs?: number
   /** Selects the sample of runs; 1 by default. */
@@ -116,7 +129,7 @@ export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'error
    * a few runs up to two minutes if that is longer.
    */
   readonly durationMs?: number
-  /** The virtual time within which `eventually` must come true. By default at least a minute, and 40 times the longest timer. */
+  /** The virtual time within which `eventually` must come true. By default at least a minute and 40 times the longest timer, or 40 days with a database. */
   readonly settleMs?: number
   /** The maximum latency of a message without faults. By default 10 ms, or a tenth of the longest timer if that is less. */
   readonly latencyMs?: number
@@ -183,7 +196,7 @@ export interface ClusterProgramOptions<Name extends string = string>
   /** Invariants, which are checked after every event. */
   readonly always?: Readonly<Record<string, ProgramProperty<NoInfer<Name>, boolean | string>>>
   /** Conditions that must come true after the last call and fault. They may use `fetch`. */
-  readonly eventually?: Readonly<Record<string, ProgramProperty<NoInfer<Name>, boolean | string | Promise<boolean | string>>>>
+  readonly eventually?: Conditions<ProgramProperty<NoInfer<Name>, boolean | string | Promise<boolean | string>>>
 }
 
 /** The coverage of a check that has found no violation. */
@@ -193,11 +206,14 @@ export interface ClusterResult extends Readonly<RunSample>, SharedCheckResult {
    * leads; also a consistency level if any history was too hard to decide. Nothing is known about them.
    */
   readonly untested: readonly string[]
+  /** The names of the findings that have occurred, and that `accept` allows. */
+  readonly accepted: readonly string[]
 }
 
-export type AnyClusterOptions = Partial<Omit<ClusterOptions<unknown>, 'calls' | 'start'> & Pick<ClusterProgramOptions, 'programs' | 'calls'>> & {
-  /** The function, or the location of the module, which may also be a path. */
-  readonly start?: ClusterOptions<unknown>['start'] | URL
+export type AnyClusterOptions = Partial<
+  Omit<ClusterOptions<unknown>, 'calls' | 'start'> & Pick<ClusterProgramOptions, 'programs' | 'calls'>
+> & {
+  readonly start?: ClusterOptions<unknown>['start'] | ClusterModuleOptions['start']
 }
 
 const maxNodes = 64
@@ -223,7 +239,10 @@ const rules: OptionRules<AnyClusterOptions> & { readonly driver: true; readonly 
     fits: (value) => isRecord(value) && Object.values(value).every((call) => isFunction(call?.run ?? call)),
   },
   always: propertiesRule,
-  eventually: propertiesRule,
+  eventually: {
+    expected: 'an object of named functions, or of objects with a function holds',
+    fits: (value) => isRecord(value) && Object.values(value).every((condition) => isFunction(condition?.holds ?? condition)),
+  },
   consistency: { expected: 'an object with spec and levels', fits: isRecord },
   linearizable: { expected: 'a specification, such as register from counterpoint/properties', fits: isSpec },
   raft: functionRule,
@@ -274,6 +293,11 @@ export function validateClusterOptions(options: AnyClusterOptions): void {
     for (const field of ['value', 'key'] as const)
       if (call[field] !== undefined && !isFunction(call[field])) fail(`calls.${name}.${field} must be a function of the unique number`)
   }
+  for (const [name, condition] of Object.entries(options.eventually ?? {})) {
+    if (typeof condition === 'function') continue
+    validateOptions('checkCluster', condition, { holds: true, withinMs: countRule }, badOption, `eventually.${name}`)
+    if (condition.withinMs === undefined) fail(`eventually.${name} lacks withinMs; add it, or give the function alone`)
+  }
   if (options.breakAt !== undefined && options.replay === undefined)
     fail('breakAt needs the replay string of a failure; add that, or remove breakAt')
   validateModelOptions(
@@ -283,6 +307,17 @@ export function validateClusterOptions(options: AnyClusterOptions): void {
     listRoles(options.programs ?? {}).some(({ isServer }) => isServer),
   )
   validateConsistency(options, summarizeCalls(options))
+}
+
+type AnyProperty = ClusterProperty<unknown, unknown>
+
+export function listConditions({ eventually = {} }: AnyClusterOptions): { name: string; holds: AnyProperty; withinMs?: number }[] {
+  return Object.entries(eventually).map(([name, given]) => ({ name, ...(typeof given === 'function' ? { holds: given } : given) }))
+}
+
+/** Returns the functions of `always` and `eventually`, by their names. */
+export function listProperties(options: AnyClusterOptions): Record<string, AnyProperty> {
+  return { ...options.always, ...Object.fromEntries(listConditions(options).map(({ name, holds }) => [name, holds])) }
 }
 
 /** @throws UserError `bad-option` */

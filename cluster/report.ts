@@ -9,37 +9,75 @@ import { describeFault, formatMs } from './engine/log.ts'
 import { listEffectiveSteps } from './engine/shrink.ts'
 import type { ClusterSimulator } from './engine/simulator.ts'
 import type { ClusterViolation } from './engine/violation.ts'
+import type { FailedRun } from './failed-run.ts'
+import { callsSettle, nameBlockedCall } from './final-calls.ts'
 import { encodePlan } from './replay-string.ts'
-import type { FailedRun } from './search.ts'
+
+/** One distinct failure of a check. */
+export interface ClusterFinding {
+  /** The name by which `accept` can allow the failure, or `undefined` if it cannot be allowed. */
+  readonly name: string | undefined
+  /** The name of the violated property. */
+  readonly property: string
+  /** Pass this as the option `replay` to repeat the failing run. */
+  readonly replay: string
+}
 
 /** The rejection of `checkCluster` if a property is violated. Its message shows the calls, the faults and a diagram. */
 export class ClusterError extends Error {
-  /** The name of the violated property: one of the user's, a consistency level, `noFailure`, `starts` or `maxEvents`. */
+  /** The name of the violated property: one of the user's, a consistency level, `noFailure`, `callsSettle`, `starts` or `maxEvents`. */
   readonly property: string
   /** Pass this as the option `replay` to repeat the failing run. */
   readonly replay: string
   /** The number of runs until the violation was found. */
   readonly runs: number
+  /** Every distinct failure that the search has met, beginning with this one. */
+  readonly findings: readonly ClusterFinding[]
 
   /** @internal @hidden */
-  constructor({ run, runs, notes }: FailedRun, diagram: string) {
-    const { property, message, cause, evidence } = run.simulator.violation as ClusterViolation
-    const replay = encodePlan(run.simulator.replayPlan)
+  constructor({ run, runs, notes, others = [] }: FailedRun, diagram: string) {
+    const { cause, evidence } = run.simulator.violation as ClusterViolation
+    const finding = describeFinding(run)
     const unanswered = listUnanswered(run).map(({ atMs, text }) => formatLine(atMs, text))
     const paragraphs = [
-      `${property} is violated${message === '' ? '' : `: ${message}`}`.trimEnd().split('\n').map(visible).join('\n  '),
+      describeViolation(run),
       describeSteps(run).join('\n'),
       ...(unanswered.length === 0 ? [] : [['These requests were never answered:', ...unanswered].join('\n')]),
       diagram.trimEnd(),
       ...(evidence === undefined ? [] : [evidence().trimEnd()]),
-      [`replay: '${replay}'`, ...notes.map((note) => `note: ${visible(note)}`)].join('\n'),
+      [...formatOptions(finding), ...notes.map((note) => `note: ${visible(note)}`)].join('\n'),
+      ...(others.length === 0
+        ? []
+        : [`The search also found ${plural(others.length, 'other failure')}. To draw one, pass its replay string.`]),
+      ...others.map((other) =>
+        [describeViolation(other.run), ...describeSteps(other.run), ...formatOptions(describeFinding(other.run))].join('\n'),
+      ),
     ]
     super(redact(paragraphs.join('\n\n')), cause === undefined ? {} : { cause: redactCause(cause) })
     this.name = 'ClusterError'
-    this.property = property
-    this.replay = replay
+    this.property = finding.property
+    this.replay = finding.replay
     this.runs = runs
+    this.findings = [finding, ...others.map((other) => describeFinding(other.run))]
   }
+}
+
+function describeFinding({ simulator, finalCalls }: FailedRun['run']): ClusterFinding {
+  const { property, finding } = simulator.violation as ClusterViolation
+  const blocked = property === callsSettle && finalCalls?.pending ? nameBlockedCall(finalCalls.pending.name) : undefined
+  // A steered run cannot go on after a finding.
+  const name = simulator.schedule === undefined ? (finding ?? blocked) : undefined
+  return { name, property, replay: encodePlan(simulator.replayPlan) }
+}
+
+function describeViolation({ simulator }: FailedRun['run']): string {
+  const { property, message } = simulator.violation as ClusterViolation
+  return `${property} is violated${message === '' ? '' : `: ${message}`}`.trimEnd().split('\n').map(visible).join('\n  ')
+}
+
+/** Returns the options that repeat and allow a failure. */
+function formatOptions({ name, replay }: ClusterFinding): string[] {
+  return [`replay: '${replay}'`, ...(name === undefined ? [] : [visible(`If it is intended, add accept: [${JSON.stringify(name)}]`)])]
 }
 
 function describeSteps({ simulator, history }: FailedRun['run']): string[] {

@@ -3,6 +3,7 @@
 import { acceptGaps, formatCaveats, mergeCaveats, summarize } from '../core/caveats.ts'
 import { badOption, thrownText } from '../core/errors.ts'
 import { createGap, describeGap, type Gap } from '../core/gaps.ts'
+import { redact } from '../core/redact.ts'
 import { redactCause } from '../core/redact-error.ts'
 import { plural } from '../core/text/quantities.ts'
 import { uncomparedReplicas } from '../properties/review/objects.ts'
@@ -17,15 +18,18 @@ import {
   type LevelsCoverage,
   mergeLevels,
 } from './coverage.ts'
-import type { CallChoice, ClusterFaultKind } from './engine/plan.ts'
+import { type CallChoice, type ClusterFaultKind, isUnannounced } from './engine/plan.ts'
 import { addRun, describeSample } from './engine/sample.ts'
 import { explainExpiry } from './expiry.ts'
+import { callsSettle, nameBlockedCall } from './final-calls.ts'
 import type { ClusterResult } from './options.ts'
 import type { PropertyProbe } from './property-probe.ts'
 import { isUnguardedDatabase } from './sandbox/real-addons.ts'
+import { describeTrials } from './trials/coverage.ts'
+import type { Trial, TrialFault } from './trials/trials.ts'
 import type { ClusterTest, UserWorkload } from './user-workload.ts'
 
-/** The number of runs below which the default time limit leaves a gap. Most bugs of the corpus need no more. */
+/** The number of runs below which the default time limit leaves a gap, unless every trial has been made. Most bugs of the corpus need no more. */
 export const minRuns = 100
 
 /** The facts about a series of steered runs from which a pass is judged. */
@@ -41,14 +45,22 @@ export interface SteeringCoverage {
   readonly warnings: readonly string[]
 }
 
-/** Adds a warning for each entry of `accept` that names neither a gap of the result nor a native database. */
+/** Adds a warning for each entry of `accept` that names no gap or finding of the result, and no native database. */
 export function warnOfUnusedEntries(result: ClusterResult, accept: readonly string[] = []): ClusterResult {
-  const names = accept.filter((entry) => !isUnguardedDatabase(entry))
+  const used = [...result.accepted, ...(hasUncaughtError(result.accepted) ? ['noFailure'] : [])]
+  const names = accept.filter((entry) => !isUnguardedDatabase(entry) && !used.includes(entry))
   const { warnings } = acceptGaps({ gaps: result.gaps }, names, true)
   return { ...result, warnings: [...result.warnings, ...warnings], summary: [result.summary, ...formatCaveats({ warnings })].join('\n  ') }
 }
 
+/** The name of any other finding is a single word. */
+function hasUncaughtError(findings: readonly string[]): boolean {
+  return findings.some((name) => name.includes(' throws '))
+}
+
 export class SampleReview {
+  /** All trials of the check, whether or not they have been made. */
+  trials: readonly Trial[] = []
   readonly warnings: Set<string> = new Set()
   readonly #test: ClusterTest
   readonly #nodes: number
@@ -101,12 +113,42 @@ export class SampleReview {
     }
   }
 
+  addRandomRun(run: UserWorkload): void {
+    this.addRun(run)
+    this.#coverage.randomRuns++
+  }
+
+  addTrial(run: UserWorkload, fault: TrialFault): void {
+    const { effectiveSteps, recovery, isCutShort } = run.simulator
+    const { trials } = this.#coverage
+    const { eventually, consistency } = this.#test.options
+    this.addRun(run)
+    trials.made++
+    if (isCutShort || ![...effectiveSteps].some(isUnannounced)) trials.missed++
+    else if ((eventually ?? consistency) !== undefined)
+      trials.recoveryMs[fault] = Math.max(trials.recoveryMs[fault] ?? 0, recovery.longestMs.any)
+  }
+
+  addAcceptedFinding(name: string): void {
+    if (!this.#coverage.acceptedFindings.includes(name)) this.#coverage.acceptedFindings.push(name)
+  }
+
+  /** Records a call that is not required to settle. */
+  addBlockingCall(name: string, isAccepted: boolean): void {
+    const note = `${name} can wait for ever even without faults, so it was not required to settle.`
+    if (isAccepted) this.addAcceptedFinding(nameBlockedCall(name))
+    else if (!this.#coverage.notes.includes(note)) this.#coverage.notes.push(note)
+  }
+
   addLevels(levels: LevelsCoverage): void {
     this.#coverage.levels = mergeLevels(this.#coverage.levels, levels)
   }
 
-  /** Records that a time limit has ended the sample. */
-  addTimeLimit(): void {
+  /**
+   * Records that a time limit has ended the sample.
+   * @param isEnumerated whether there are trials, and all have been made
+   */
+  addTimeLimit(isEnumerated: boolean): void {
     const runs = plural(this.runs, 'run')
     const { notes, sample } = this.#coverage
     const messages = plural(Math.round(sample.messages / this.runs), 'message')
@@ -114,7 +156,7 @@ export class SampleReview {
       ? `, of ${messages} each; longer intervals between polls make them faster`
       : ''
     if (this.#test.options.timeMs !== undefined) notes.push(`The time limit ended the check after ${runs}.`)
-    else if (this.runs < minRuns)
+    else if (this.runs < minRuns && !isEnumerated)
       this.#gaps.push(createGap('too-few-runs', { cause: `The default time limit allowed only ${runs}${load}.` }))
     else notes.push('The search stopped at its default time limit. Give runs for a sample that is the same on every machine.')
   }
@@ -219,12 +261,19 @@ export class SampleReview {
     const histories = mergeCaveats(Object.values(this.#coverage.levels))
     const scope = histories.untested.filter((text) => text !== uncomparedReplicas)
     const gaps = [...sandbox.unbound.listGaps(), ...(host.listGaps?.() ?? []), ...histories.gaps, ...this.#gaps]
-    const names = [...this.#listProperties(), 'noFailure']
+    const { sample, trials, randomRuns, acceptedFindings: accepted } = this.#coverage
+    const hasFinalCalls = host.roles !== undefined && randomRuns > 0 && Object.keys(options.calls ?? {}).length > 0
+    const settles = hasFinalCalls && !accepted.some((name) => name.startsWith(callsSettle))
+    const names = [...this.#listProperties(), ...(settles ? [callsSettle] : []), ...(hasUncaughtError(accepted) ? [] : ['noFailure'])]
+    const [verdict = '', ...counts] = describeSample(sample)
     const unusedOptions = this.#unusedOptions ?? host.listUnusedOptions?.() ?? []
     const warnings = [...this.warnings, ...histories.warnings, ...unusedOptions]
     const lines = [
-      ...describeSample(this.#coverage.sample),
-      `Held in every run of ${plural(this.#nodes, 'node')}: ${names.filter((name) => !reasons.has(name)).join(', ')}.`,
+      verdict,
+      ...describeTrials(trials, this.trials, randomRuns),
+      ...counts,
+      `Held in every run of ${plural(this.#nodes, 'node')}: ${names.filter((name) => !reasons.has(name)).join(', ') || 'nothing'}.`,
+      ...accepted.toSorted().map((name) => `accepted finding: ${name}`),
       ...[...reasons]
         .map(([name, reason]) => `${name} was not tested: ${reason}.`)
         .filter((line) => !gaps.some(({ cause }) => cause === line)),
@@ -235,6 +284,7 @@ export class SampleReview {
       ...this.#coverage.sample,
       ...summarize([...lines, ...remarks], acceptGaps({ gaps, warnings }, options.accept, false)),
       untested: [...reasons.keys()],
+      accepted: accepted.map((name) => redact(name)),
     }
   }
 

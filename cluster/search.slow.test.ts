@@ -350,14 +350,14 @@ describe('the default time limit', () => {
   }
 
   it('stops the search after 30 s, or later at 100 runs', async () => {
-    expect(await checkSlowly(200)).toMatchObject({ runs: 141, warnings: [], summary: expect.stringContaining('default time limit') })
+    expect(await checkSlowly(200)).toMatchObject({ runs: 140, warnings: [], summary: expect.stringContaining('default time limit') })
     expect(await checkSlowly(400)).toMatchObject({ runs: 100, gaps: [] })
   })
 
   it('leaves a gap if 50 s allow fewer, unlike a limit of the user', async () => {
-    await expect(checkSlowly(1000)).rejects.toThrow(/the gap too-few-runs.*allowed only 41 runs/s)
+    await expect(checkSlowly(1000)).rejects.toThrow(/the gap too-few-runs.*allowed only 40 runs/s)
     expect(await checkSlowly(1000, { runs: 35 })).toMatchObject({ runs: 35, gaps: [] })
-    expect(await checkSlowly(1000, { timeMs: 5000 })).toMatchObject({ runs: 3, gaps: [] })
+    expect(await checkSlowly(1000, { timeMs: 5000 })).toMatchObject({ runs: 2, gaps: [] })
   })
 
   it('is mentioned if it ends the shrinking of a violation', async () => {

@@ -14,7 +14,7 @@ import { isUserFile } from '../core/package-folders.ts'
 import type { Patches } from '../runtime/patches.ts'
 import type { Incarnation } from './engine/simulator.ts'
 import type { HiddenState } from './hidden-state.ts'
-import type { AnyClusterOptions } from './options.ts'
+import { type AnyClusterOptions, listProperties } from './options.ts'
 
 /** Gives the variables the values of a node. It is called before any code of that node runs. */
 export type Isolation = (node: Incarnation) => void
@@ -45,9 +45,10 @@ export class SharedVariables {
     return new SharedVariables(options, inspector)
   }
 
-  private constructor({ start, calls = {}, always, eventually }: AnyClusterOptions, inspector: ClosureInspector) {
+  private constructor(options: AnyClusterOptions, inspector: ClosureInspector) {
+    const { start, calls = {} } = options
     const callers = Object.values(calls).map((call) => (typeof call === 'function' ? call : call.run))
-    const properties = Object.values({ ...always, ...eventually })
+    const properties = Object.values(listProperties(options))
     this.#inspector = inspector
     this.#testUrls = new Set([...callers, ...properties].map((f) => inspector.findScriptUrl(f)).filter(Boolean))
     this.#variables = new OuterVariables(inspector, [...callers, start])

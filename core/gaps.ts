@@ -268,14 +268,8 @@ const kinds = {
   },
   'too-few-runs': {
     of: 'Clusters',
-    when: 'the default time limit ends a check before it has made 100 runs',
+    when: 'the default time limit ends a check before it has made either 100 runs or all of its trials, or before a probe for other gaps has finished',
     remedy: "Set runs or timeMs, and raise the test's timeout to match.",
-  },
-  'slow-recovery': {
-    of: 'Clusters',
-    subject: 'PROPERTY',
-    when: 'with a busy database, `eventually` holds only after the clocks have jumped ahead, as it does if a lease is long, but also if a hung worker renews it',
-    remedy: 'Shorten the leases in this test to about 30 s, or give settleMs as the time within which it must hold.',
   },
   'unbound-address': {
     of: 'Clusters',

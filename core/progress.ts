@@ -11,15 +11,25 @@ export const progressIntervalMs = 10_000
  * the console, whose output some test runners hold back until the test ends.
  */
 export function withPrintedProgress<Options extends Pick<SharedCheckOptions, 'onProgress'>>(subject: string, options: Options): Options {
-  if (options.onProgress !== undefined || process.env['COUNTERPOINT_PROGRESS'] === '0') return options
+  const print = createProgressPrinter(subject, options)
+  if (print === undefined) return options
   let printedAt = clock.wall()
   const onProgress = (text: string): void => {
     const now = clock.wall()
     if (now - printedAt < progressIntervalMs) return
     printedAt = now
-    process.stderr.write(`${visible(`${subject}: ${text}`)}\n`)
+    print(text)
   }
   return Object.assign({}, options, { onProgress })
+}
+
+/** Returns the function with which `withPrintedProgress` would print, for a line that must not wait. */
+export function createProgressPrinter(
+  subject: string,
+  options: Pick<SharedCheckOptions, 'onProgress'>,
+): ((text: string) => void) | undefined {
+  if (options.onProgress !== undefined || process.env['COUNTERPOINT_PROGRESS'] === '0') return undefined
+  return (text) => void process.stderr.write(`${visible(`${subject}: ${text}`)}\n`)
 }
 
 /** The walk count that stands for "unlimited", so that only another limit ends the walks. The number of their batches fits into 32 bits. */

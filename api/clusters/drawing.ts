@@ -1,9 +1,10 @@
 /** Draws a failing run of a cluster. The renderers are loaded on demand, since a pass does not need them. */
 
 import { formatMs, type LoggedStep } from '../../cluster/engine/log.ts'
+import type { FailedRun } from '../../cluster/failed-run.ts'
 import { encodePlan } from '../../cluster/replay-string.ts'
 import { ClusterError, listUnanswered } from '../../cluster/report.ts'
-import type { FailedRun, StepLocator } from '../../cluster/search.ts'
+import type { StepLocator } from '../../cluster/search.ts'
 import { thrownText } from '../../core/errors.ts'
 import { visible } from '../../core/text/text.ts'
 import { writeOutputFile } from '../../io/output-file.ts'

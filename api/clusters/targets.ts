@@ -2,7 +2,7 @@
 import type { Model } from '../../checker/index.ts'
 import type { Untyped } from '../../cluster/disk.ts'
 import type { ClusterObservation } from '../../cluster/model-options.ts'
-import type { CallEvent, RaftState } from '../../cluster/options.ts'
+import type { CallEvent, Conditions, RaftState } from '../../cluster/options.ts'
 import { listCallerFiles } from '../../runtime/caller-files.ts'
 import type { TraceDocument } from '../../traces/document/format.ts'
 import { type FuzzOptions, type FuzzResult, fuzz as fuzzTarget } from '../../traces/fuzz/fuzz.ts'
@@ -21,7 +21,7 @@ type AnyNodesProperty<Result> = (nodes: Untyped, history: readonly CallEvent[], 
  */
 export interface ClusterTargetOptions extends Omit<GivenOptions, 'always' | 'eventually' | 'inspect' | 'raft' | 'see'> {
   readonly always?: Readonly<Record<string, AnyNodesProperty<boolean | string>>>
-  readonly eventually?: Readonly<Record<string, AnyNodesProperty<boolean | string | Promise<boolean | string>>>>
+  readonly eventually?: Conditions<AnyNodesProperty<boolean | string | Promise<boolean | string>>>
   readonly inspect?: (node: Untyped) => unknown
   readonly raft?: (node: Untyped) => RaftState | null | undefined
   readonly see?: ClusterObservation<Untyped>

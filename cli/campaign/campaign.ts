@@ -1,7 +1,7 @@
 /**
  * Divides the runs of a campaign into batches, and combines their outcomes.
  *
- * A campaign has three stages: one batch for each seed measures the time scales, further batches make the other runs, and a last job judges
+ * A campaign has three stages: one batch for each seed measures the time scales and surveys the requests, further batches make the other runs, and a last job judges
  * the merged coverage. A run does not depend on the batch that contains it, so batches can be sized by the speed of the workers. The ending
  * of a seed is that of its earliest batch, and is final once all batches before that one have finished.
  *
@@ -11,6 +11,7 @@ import { randomUUID } from 'node:crypto'
 import { type BatchCoverage, mergeCoverage } from '../../cluster/coverage.ts'
 import { calibration, type ScaleMeasurements } from '../../cluster/engine/time-scales.ts'
 import type { ClusterResult } from '../../cluster/options.ts'
+import type { Surveys } from '../../cluster/trials/trials.ts'
 import { clock } from '../../core/clock.ts'
 import { clamp } from '../../core/collections.ts'
 import { badOption } from '../../core/errors.ts'
@@ -41,6 +42,7 @@ interface SeedSearch {
   /** The index of the first run that has not been handed out. */
   next: number
   scales?: ScaleMeasurements | undefined
+  surveys?: Surveys | undefined
   /** The earliest ending so far, with the first index of its batch. */
   ending?: SearchEnding & { readonly first: number }
 }
@@ -114,13 +116,13 @@ export class Campaign {
   *#listConclusion(): Generator<CampaignJob> {
     const { coverage } = this
     if (this.violations.size > 0 || coverage === undefined) return
-    const { runs, accept } = this.#plan
+    const { runs } = this.#plan
     const notes = [...coverage.notes, ...this.#plan.notes]
     const unstarted = this.#searches.filter(({ next }) => next === 0).length
     if (unstarted > 0) notes.push(`The time limit left ${plural(unstarted, 'seed')} without a run.`)
     if (Number.isFinite(runs) && this.#searches.some(({ next }) => next < runs))
       notes.push(`The time limit ended the check after ${plural(coverage.sample.runs, 'run')}.`)
-    yield { ...this.#takeBatch(this.#searches[0] as SeedSearch, 0), total: { ...coverage, notes }, accept }
+    yield { ...this.#takeBatch(this.#searches[0] as SeedSearch, 0), total: { ...coverage, notes } }
   }
 
   #hasRunsLeft({ ending, next }: SeedSearch): boolean {
@@ -133,8 +135,9 @@ export class Campaign {
     return this.#createJob(search, first, search.next)
   }
 
-  #createJob({ seed, scales }: Pick<SeedSearch, 'seed' | 'scales'>, first: number, end: number): CampaignJob {
-    return { campaignId: this.#id, seed, first, end, scales, ...this.#mode, needsHtml: this.#plan.needsHtml }
+  #createJob({ seed, scales, surveys }: Pick<SeedSearch, 'seed' | 'scales' | 'surveys'>, first: number, end: number): CampaignJob {
+    const { needsHtml, accept } = this.#plan
+    return { campaignId: this.#id, seed, first, end, scales, surveys, ...this.#mode, needsHtml, accept }
   }
 
   /** Yields the batches, and before each the jobs that shrink new violations. */
@@ -191,8 +194,10 @@ export class Campaign {
     } else this.violations.set(seed, { ...found, shrinkingError: 'error' in ending ? ending.error : 'the run did not fail again' })
   }
 
-  #record(search: SeedSearch, { first, end }: CampaignJob, { coverage, scales, elapsedMs, ending, pass }: BatchReport): void {
+  #record(search: SeedSearch, { first, end }: CampaignJob, { coverage, scales, surveys, elapsedMs, ending, pass }: BatchReport): void {
     search.scales ??= scales
+    // The summary counts the trials of one survey, so the other seeds make only random runs.
+    if (search === this.#searches[0]) search.surveys ??= surveys
     this.pass = pass
     if (elapsedMs !== undefined) this.#timed = { runs: this.#timed.runs + end - first, ms: this.#timed.ms + elapsedMs }
     if (coverage !== undefined) {

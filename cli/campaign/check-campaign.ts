@@ -135,7 +135,7 @@ function summarizeFindings({ coverage, violations }: Campaign, reason: string | 
   const sample = coverage?.sample ?? createSample([])
   const found = `Found ${plural(violations.size, 'violation')} in ${plural(sample.runs, 'simulated run')}.`
   const summary = reason === undefined ? found : `${found} The campaign did not finish: ${visible(reason)}.`
-  return { ...sample, gaps: [], untested: [], warnings: [], summary }
+  return { ...sample, gaps: [], untested: [], accepted: [], warnings: [], summary }
 }
 
 function formatViolation(violation: CampaignViolation): string {

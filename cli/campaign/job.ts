@@ -4,6 +4,7 @@ import type { BatchCoverage } from '../../cluster/coverage.ts'
 import type { ClusterPlan } from '../../cluster/engine/plan.ts'
 import type { ScaleMeasurements } from '../../cluster/engine/time-scales.ts'
 import type { ClusterResult } from '../../cluster/options.ts'
+import type { Surveys } from '../../cluster/trials/trials.ts'
 import { formatCount } from '../../core/text/quantities.ts'
 import type { Failed, Topic } from '../jobs/queue.ts'
 import type { WithLateFiles } from '../jobs/snapshot.ts'
@@ -18,6 +19,8 @@ export interface CampaignJob {
   readonly end: number
   /** The time scales of the cluster. They are absent in the first batch of a seed, which measures them. */
   readonly scales: ScaleMeasurements | undefined
+  /** The requests at which trials inject faults. They are absent in the first batch too, and unless the nodes are programs. */
+  readonly surveys?: Surveys | undefined
   /** Whether the runs take no shortcuts; see `RunMode`. */
   readonly isExact: boolean
   /** The package that has made exact runs necessary, if it is known. */
@@ -25,7 +28,7 @@ export interface CampaignJob {
   readonly needsHtml: boolean
   /** The coverage of the whole campaign. If it is present, the runs have been made, and the job judges the pass. */
   readonly total?: BatchCoverage
-  /** The entries of `accept` from the file and the flags, for the job that judges the pass. */
+  /** The entries of `accept` from the file and the flags. */
   readonly accept?: readonly string[]
   /** The plan with which the run `first` has failed. If it is present, the job shrinks it. */
   readonly failingPlan?: ClusterPlan
@@ -57,6 +60,7 @@ export type SearchEnding =
 export interface BatchReport {
   readonly coverage?: BatchCoverage
   readonly scales?: ScaleMeasurements
+  readonly surveys?: Surveys | undefined
   readonly elapsedMs?: number
   readonly ending?: SearchEnding
   readonly pass?: ClusterResult

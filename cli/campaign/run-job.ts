@@ -3,10 +3,12 @@ import { existsSync } from 'node:fs'
 import { dirname, join, resolve, sep } from 'node:path'
 import { drawDiagram, drawHtmlReport } from '../../api/clusters/drawing.ts'
 import { createHost } from '../../api/clusters/host.ts'
+import type { FailedRun } from '../../cluster/failed-run.ts'
 import { fileReadListeners } from '../../cluster/file-reads.ts'
+import { UnsafeShortcut } from '../../cluster/plan-runner.ts'
 import { ClusterError } from '../../cluster/report.ts'
 import { warnOfUnusedEntries } from '../../cluster/review.ts'
-import { ClusterSearch, type FailedRun, UnsafeShortcut, withClusterTest } from '../../cluster/search.ts'
+import { ClusterSearch, withClusterTest } from '../../cluster/search.ts'
 import type { ClusterTest } from '../../cluster/user-workload.ts'
 import { clock } from '../../core/clock.ts'
 import { isUserError, thrownText } from '../../core/errors.ts'
@@ -84,7 +86,7 @@ async function runJob(test: ClusterTest, job: CampaignJob, heartbeat: Heartbeat)
   const statefulPackages = job.statefulPackage === undefined ? [] : [job.statefulPackage]
   const search = new ClusterSearch(
     { ...test, options: { ...test.options, seed, accept }, onEvent: heartbeat.beat },
-    { ...job, statefulPackages, onRun },
+    { ...job, shortcuts: { isExact: job.isExact, statefulPackages }, onRun },
   )
   if (total !== undefined) return { pass: warnOfUnusedEntries(await search.concludeCampaign(total, end), accept) }
   if (failingPlan !== undefined) return { ending: { violation: await describeViolation(await search.shrinkRun(first, failingPlan), job) } }

@@ -14,6 +14,9 @@ import { snapshotValue } from './values.ts'
 /** The key of `Located`. It is a symbol so that runs, which are compared as JSON, do not differ by their call stacks. */
 export const sourceLine: unique symbol = Symbol('sourceLine')
 
+/** The key of a segment's connection. It is a symbol for the same reason. */
+export const connectionKey: unique symbol = Symbol('connection')
+
 interface Located {
   /** The line of code that sent a message, as `file:line`. */
   readonly [sourceLine]?: string | undefined
@@ -43,6 +46,8 @@ export interface LoggedSegment {
   isDiscarded: boolean
   /** Whether the segment has the last data that its socket has received. */
   isLastReceived?: boolean
+  /** An object that the segments of both directions share. */
+  [connectionKey]?: object
 }
 
 /** A message as its sender passes it to the network. */
@@ -210,9 +215,19 @@ export function formatMs(ms: number): string {
   return `${formatCount(Math.floor(ms))} ms`
 }
 
+/** The units of a rough duration, from the largest. */
+const unitsMs = { days: 86_400_000, h: 3_600_000, min: 60_000 } as const
+
+/** Formats a duration in the largest unit of which it has two, and as at least a second. */
+export function formatRoughly(ms: number): string {
+  const [unit, unitMs] = Object.entries(unitsMs).find(([, each]) => ms >= 2 * each) ?? ['s', 1000]
+  return `${Math.max(1, Math.round(ms / unitMs))} ${unit}`
+}
+
 /** Describes a fault that has begun, such as `node 1 is paused for 200 ms`. */
 export function describeFault(fault: PlannedFault, names: NodeNames): string {
   const { rate, amountMs, effects, lagMs } = fault
+  if (fault.kind === 'drop' && fault.durationMs < 1) return `a reply${describeLinks(fault, names)} is lost`
   const node = names.nameOf(fault.node)
   const whole = fault.kind === 'partition' ? 'new' : 'all'
   const messages = `${rate === 1 ? whole : `${100 * rate}% of the`} messages${describeLinks(fault, names)}`

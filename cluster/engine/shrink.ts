@@ -30,9 +30,10 @@ export async function shrinkPlan<Run extends PlanRun>(
   async function attemptChange(change: Partial<ClusterPlan>, seeds: number): Promise<boolean> {
     const { plan, violation } = best.simulator
     for (let i = 0; i < seeds && mayContinue(events); i++) {
-      const run = await runPlan({ ...plan, seed: plan.seed + i, ...change })
+      // The limits on slack were measured for the steps as they were.
+      const run = await runPlan({ ...plan, seed: plan.seed + i, slackLimitsMs: undefined, ...change })
       events += run.simulator.eventCount
-      if (run.simulator.violation?.property !== violation?.property) continue
+      if (run.simulator.violation?.property !== violation?.property || run.simulator.violation?.finding !== violation?.finding) continue
       best = run
       return true
     }
@@ -52,7 +53,14 @@ export async function shrinkPlan<Run extends PlanRun>(
     return best
   }
   for (const seeds of seedsByPass) {
-    await attempt(listEffectiveSteps(best.simulator), 1)
+    const effective = listEffectiveSteps(best.simulator)
+    await attempt(
+      effective.filter((step) => !('isFinal' in step)),
+      1,
+    )
+    if (seeds === 1 && effective.some((step) => 'isFinal' in step))
+      for (const call of best.simulator.plan.finalCalls ?? [])
+        await attemptChange({ finalCalls: best.simulator.plan.finalCalls?.filter((other) => other !== call) }, 1)
     const ranges = removalCandidates(currentSteps().length)
     for (let range = ranges.next(); !range.done; range = ranges.next(currentSteps().length))
       await attempt(currentSteps().toSpliced(range.value.from, range.value.to - range.value.from), seeds)

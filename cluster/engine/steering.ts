@@ -12,7 +12,7 @@ import type { Json } from '../../core/json.ts'
 import type { RunLog } from './log.ts'
 import { formatMs, type LoggedSegment } from './log.ts'
 import type { OrderedChannel } from './network.ts'
-import type { MessageStep, PlannedFault, SteeredStep } from './plan.ts'
+import { type MessageStep, type PlannedFault, plainFault, type SteeredStep } from './plan.ts'
 import type { ClusterSimulator, ClusterWorkload, EventHolder, Incarnation, PendingTimer, Transmission } from './simulator.ts'
 
 /** A message in flight. Over TCP, it is everything that one event has written to a connection, or one request to a database. */
@@ -57,8 +57,6 @@ interface TimerQueue {
 export const defaultMaxTimers = 1000
 /** The longest time for the I/O of one step. It ends a step in which a node polls with `setImmediate`. */
 const maxStepMs = 250
-/** The members of a planned fault that do not apply to a crash. */
-const crashDefaults = { effects: 0, lagMs: 0, links: 'node', offset: 0, direction: 'both', rate: 1, amountMs: 0 } as const
 
 /** Every operation resolves with the messages that it has caused, and does nothing once the run is over. */
 export class Steering implements EventHolder {
@@ -260,7 +258,7 @@ export class Steering implements EventHolder {
   }
 
   #scheduleCrash(node: number, durationMs: number): PlannedFault {
-    const fault = { kind: 'crash', node, atMs: this.simulator.nowMs, durationMs, ...crashDefaults } as const
+    const fault = { kind: 'crash', node, atMs: this.simulator.nowMs, durationMs, ...plainFault } as const
     this.simulator.scheduleStep(fault)
     return fault
   }

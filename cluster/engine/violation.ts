@@ -5,6 +5,13 @@ export interface ClusterViolation {
   readonly property: string
   /** The property's explanation, or an empty string if it gave none. */
   readonly message: string
+  /**
+   * Present if the violation is a *finding*, which the search looks past, and which `accept` can list by this name. It ends only a run that
+   * is steered, or whose `focus` it is.
+   */
+  readonly finding?: string
+  /** The time that the property has set for its own recovery, if it has. */
+  readonly withinMs?: number | undefined
   /** The description of the violated property, if it has one. */
   readonly sentence?: string
   readonly cause?: unknown

@@ -228,7 +228,7 @@ it('reports a violation that a shared package hides, even if no time is left to 
     quiet: true,
     calls: { idle: () => {} },
     // Time runs out during the audit of the second plan.
-    beforeRun: () => (nowMs += 10_000),
+    beforeRun: () => (nowMs += 7000),
     eventually: {
       isFirstPlanOrStale: ([node]) => {
         node.draw ??= Math.random()

@@ -1,7 +1,7 @@
 /** Runs ordinary Node.js programs and real databases as the nodes of a cluster. A node is the exports of its program's entry. */
 
 import { badOption } from '../../core/errors.ts'
-import { createGap, type Gap } from '../../core/gaps.ts'
+import type { Gap } from '../../core/gaps.ts'
 import { suggest } from '../../core/names.ts'
 import { createHostRefusal, probeHost } from '../../runtime/host.ts'
 import type { Patches } from '../../runtime/patches.ts'
@@ -106,10 +106,6 @@ export class ProgramHost extends ModuleHost implements NodeHost {
     const { recovery, isOver } = this.#simulator ?? {}
     if (!recovery?.isComplete || isOver) return
     for (const { relay } of this.#servers.values()) relay.reviewRun?.()
-    const subject = recovery.doubtfulProperty
-    if (subject === undefined || [...this.#gaps].some((gap) => gap.name === `slow-recovery:${subject}`)) return
-    const cause = `In some runs, ${subject} held only after all clocks had jumped ahead by 20 minutes or more. That ends a long lease, but also one that a hung worker would renew for ever.`
-    this.#gaps.add(createGap('slow-recovery', { subject, cause }))
   }
 
   listUnusedOptions(): string[] {

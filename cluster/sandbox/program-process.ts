@@ -1,9 +1,13 @@
 /** The process of one life of a program: its listeners, the signals that it receives, and the ways in which it exits. */
 import { EventEmitter } from 'node:events'
 import { getOrMake } from '../../core/get-or-make.ts'
+import { redact } from '../../core/redact.ts'
+import { clip } from '../../core/text/text.ts'
 import { formatMs } from '../engine/log.ts'
+import { findShape } from '../engine/shape.ts'
 import type { ClusterSimulator, Incarnation } from '../engine/simulator.ts'
 import { describeExit, type ProgramExit, Supervisor } from '../engine/supervisor.ts'
+import { runAsNode } from './context.ts'
 
 /** The time from SIGTERM to SIGKILL, as in Kubernetes. */
 const defaultGraceMs = 30_000
@@ -11,6 +15,9 @@ const defaultGraceMs = 30_000
 const stopSignals: readonly unknown[] = ['SIGTERM', 'SIGINT']
 /** The signals that a Node.js process survives without a listener. */
 const harmlessSignals: readonly string[] = ['SIGCHLD', 'SIGCONT', 'SIGPIPE', 'SIGURG', 'SIGUSR1', 'SIGWINCH', 'SIGXFSZ']
+
+/** The longest name of a finding. */
+const maxFindingLength = 120
 
 const processes = new WeakMap<Incarnation, ProgramProcess>()
 const supervisors = new WeakMap<ClusterSimulator, Supervisor>()
@@ -137,6 +144,22 @@ export class ProgramProcess {
     this.terminate(Number(process.exitCode ?? 0), cause)
   }
 
+  /** Ends the process because of an uncaught error for which it has no listener. */
+  die(error: unknown): void {
+    const node = this.#node
+    const { simulator } = node
+    if (!node.isAlive) return
+    this.#reportUncaught(`throws ${String(error)}`, error)
+    if (simulator.violation !== null) return
+    this.#uncaught = undefined
+    try {
+      if (!this.#isExiting) runAsNode(node, () => this.listeners.emit('exit', 1))
+    } catch {
+      // Node ignores the errors of these listeners too, since the process is ending anyway.
+    }
+    this.terminate(1, error)
+  }
+
   /** Ends the process without calling any listener. */
   terminate(status: ProgramExit['status'], cause?: unknown): void {
     const node = this.#node
@@ -145,10 +168,8 @@ export class ProgramProcess {
     const uncaught = this.#uncaught
     // A listener may shut down gracefully after an error. If a shutdown was under way already, its status tells whether it has failed.
     const isRecent = uncaught !== undefined && simulator.nowMs - uncaught.atMs <= this.#graceMs
-    if (isRecent && (!uncaught.wasStopping || (typeof status === 'number' && status !== 0))) {
-      const message = `${simulator.nameOf(node.id)} ${describeExit(status)} after an uncaught ${String(uncaught.error)}`
-      simulator.fail({ property: 'noFailure', message, cause: uncaught.error })
-    }
+    if (isRecent && (!uncaught.wasStopping || (typeof status === 'number' && status !== 0)))
+      this.#reportUncaught(`${describeExit(status)} after an uncaught ${String(uncaught.error)}`, uncaught.error)
     const exit = { status, cause, wasSignalled: this.#wasSignalled, downtimeMs: this.#downtimeMs }
     getOrMake(supervisors, simulator, () => new Supervisor(simulator)).handleExit(node, exit)
   }
@@ -164,6 +185,14 @@ export class ProgramProcess {
         this.#beforeExitEvent = simulator.eventCount
         process.emit('beforeExit', Number(process.exitCode ?? 0))
       })
+  }
+
+  /** Reports a finding. Its name is the same for all nodes of the program, and for errors that differ only in their values. */
+  #reportUncaught(text: string, cause: unknown): void {
+    const { simulator, id } = this.#node
+    const [line = ''] = redact(String(cause)).split('\n')
+    const finding = clip(`${simulator.roles?.[id]?.program} throws ${findShape(line).trim()}`, maxFindingLength)
+    simulator.fail({ property: 'noFailure', message: `${simulator.nameOf(id)} ${text}`, cause, finding })
   }
 
   /** Starts the grace period if the signal is the first to ask for a shutdown. */

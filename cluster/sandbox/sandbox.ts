@@ -66,6 +66,13 @@ export function withSandbox<T>(body: (sandbox: Sandbox, patches: Patches) => Pro
 
 /** Reports an exception that would have ended the node's process. The rest of a handler that a crash has interrupted does not count. */
 export function failNode(node: Incarnation, error: unknown): void {
+  const program = findProcess(node)
+  if (program === undefined) failRun(node, error)
+  else program.die(error)
+}
+
+/** Like `failNode`, but ends the run even if the node is a program. */
+export function failRun(node: Incarnation, error: unknown): void {
   if (node.isAlive) node.simulator.fail({ property: 'noFailure', message: `${nameOf(node)} throws ${String(error)}`, cause: error })
 }
 

@@ -327,39 +327,6 @@ describe.skipIf(postgresPrograms() === null)(`a private server${postgresPrograms
   })
 })
 
-describe.skipIf(postgresPrograms() === null)(
-  `the recovery of workers${postgresPrograms() === null ? ` (skipped: ${addedRemedy})` : ''}`,
-  () => {
-    /** Checks that a job ends, which another worker has leased for the given time. */
-    const check = (lease: string, background: string) => {
-      const source = `${poolHeader}
-      setInterval(() => query('delete from job where lease_end < now()'), 500)
-      setInterval(() => query('${background}'), 10_000)`
-      const db = { server: 'postgres', prepare: `create table job as select now() + '${lease}' lease_end; ${schema}`, observe: 'table job' }
-      const programs = { app: { entry: createProject({ 'app.mjs': source })('app.mjs') }, db }
-      return checkCluster({
-        programs,
-        eventually: { ends: ({ db }: Untyped) => db[0].state.length === 0 },
-        faults: [],
-        runs: 1,
-        quiet: true,
-      })
-    }
-
-    it('waits for a long lease if the workers are idle', async () => {
-      expect(await check('4 h', 'select from item where n < 0')).toMatchObject({ gaps: [] })
-    })
-
-    it('is inconclusive if a jump has ended a lease that is renewed for ever', async () => {
-      await expect(check('30 s', 'update job set lease_end = now() + make_interval(secs => 30)')).rejects.toThrow(/slow-recovery:ends/)
-    })
-
-    it('reports a job that never ends', async () => {
-      await expect(check('1 year', 'update item set n = 1')).rejects.toThrow(/^ends is violated.*all clocks have jumped ahead/s)
-    })
-  },
-)
-
 it.skipIf(postgresPrograms() === null)(
   `finds the stale write of a worker that pauses for longer than its lease, and passes its fix${postgresPrograms() === null ? ` (skipped: ${addedRemedy})` : ''}`,
   async () => {

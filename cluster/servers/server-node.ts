@@ -72,7 +72,7 @@ export class ServerNode {
     const session = this.relay.accept({ write: (reply) => outbox.push(reply), end: () => outbox.push('end') })
     const { client, send } = frameConnection(socket, (bytes) =>
       session.split(bytes).map((request) => {
-        const text = node.simulator.log === null ? undefined : request.describe()
+        const text = node.simulator.log !== null || node.simulator.watchesReplies ? request.describe() : undefined
         const exchange = text === undefined || text.isUnknown ? undefined : { request: text }
         if (exchange !== undefined) exchanges.set(request, exchange)
         return { text: text?.shown, exchange, receive: () => this.#run(() => session.execute(request)) }
@@ -86,8 +86,8 @@ export class ServerNode {
         }
         const { log, watchesReplies } = node.simulator
         const text = log !== null || watchesReplies ? reply.describe() : undefined
-        if (watchesReplies && text?.isEmpty === false) node.simulator.countReply(client)
         const exchange = reply.request && exchanges.get(reply.request)
+        if (watchesReplies && text !== undefined) node.simulator.noteReply(client, exchange?.request.code, text.isEmpty)
         if (exchange !== undefined) exchange.reply = text ?? exchange.reply ?? { shown: '', isEmpty: true }
         send({ text: text?.shown, exchange, receive: (peer) => peer.push(reply.bytes) })
       }

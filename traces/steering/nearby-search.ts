@@ -4,9 +4,10 @@
  */
 import type { ClusterPlan } from '../../cluster/engine/plan.ts'
 import type { Steering } from '../../cluster/engine/steering.ts'
+import type { FailedRun } from '../../cluster/failed-run.ts'
 import type { NodeHost } from '../../cluster/node-host.ts'
 import type { AnyClusterOptions, ClusterResult } from '../../cluster/options.ts'
-import { type ClusterSearch, type FailedRun, searchCluster, withClusterSearch } from '../../cluster/search.ts'
+import { type ClusterSearch, searchCluster, withClusterSearch } from '../../cluster/search.ts'
 import type { UserWorkload } from '../../cluster/user-workload.ts'
 import { type MergedCaveats, mergeCaveats } from '../../core/caveats.ts'
 import { pick } from '../../core/collections.ts'

@@ -54,7 +54,7 @@ export function runLives(lives: readonly (() => unknown)[], options: LifeOptions
           }),
         call: () => {},
         execute: (node, event) => sandbox.run(node, event, () => {}),
-        checkRecovery: () => null,
+        checkRecovery: () => [],
       })
       simulator.close()
       files.throwIfRefused()

@@ -61,9 +61,9 @@ export class PresetWorkload implements ClusterWorkload, PresetCluster {
     else event()
   }
 
-  checkRecovery(): null {
+  checkRecovery(): [] {
     if (this.#preset.finish !== undefined) this.takeAnywhere(this.#preset.finish, this.simulator.plan.seed % this.nodes.length)
-    return null
+    return []
   }
 
   take(action: string, node: number): boolean {
