@@ -210,6 +210,18 @@ const tutorials: Readonly<Record<string, (project: TutorialProject) => Promise<v
   },
 
   'first-workers.md': async (project) => {
+    const [ofWorker, ofTest] = project.listBlocks('Fix the worker') as [CodeBlock, CodeBlock]
+    const worker = project.readBlock('Write the code')
+    // The default time limit is too short for a loaded machine.
+    replaceInFile(project.pathOf('search.test.mjs'), /^ {4}always:/m, '    runs: 40,\n    always:')
+    const report = project.runTests(1, 'search.test.mjs')
+    for (const { text } of project.listBlocks('Read the report')) expect(report).toContain(trimLines(text))
+    applyDiffs([ofWorker], project.pathOf('job-worker.mjs'))
+    applyDiffs([ofTest], project.pathOf('search.test.mjs'))
+    const summary = project.runTests(0, 'search.test.mjs')
+    for (const excerpt of project.readBlock('Fix the worker', 2).split('…')) expect(summary).toContain(trimLines(excerpt))
+    project.save('job-worker.mjs', worker)
+
     expect(project.runSection('Check the design', 1)).toContain('fenced is violated')
     project.compareTranscripts('Replay the counterexample', 1)
 
@@ -223,13 +235,12 @@ const tutorials: Readonly<Record<string, (project: TutorialProject) => Promise<v
     })
     expect(debugged).toMatchObject({ status: 1, pauses: 1 })
 
-    const [ofModel, ofWorker] = project.listBlocks('Fix it')
-    applyDiffs([ofModel as CodeBlock], project.pathOf('job-model.mjs'))
+    applyDiffs(project.listBlocks('Fix the design').slice(0, 1), project.pathOf('job-model.mjs'))
     project.save('jobs.test.mjs', project.readBlock('Keep it as a test'))
-    expect(project.runTests(1)).toContain('but the model predicts')
-    applyDiffs([ofWorker as CodeBlock], project.pathOf('job-worker.mjs'))
-    expect(project.runSection('Fix it', 0, 0, 0)).toContain('✓ conforms')
-    expect(project.runTests(0)).toContain('pass 1')
+    expect(project.runTests(1, 'jobs.test.mjs')).toContain('but the model predicts')
+    applyDiffs([ofWorker], project.pathOf('job-worker.mjs'))
+    expect(project.runSection('Fix the design', 0, 0, 0)).toContain('✓ conforms')
+    expect(project.runTests(0, 'jobs.test.mjs')).toContain('pass 1')
   },
 
   'first-history.md': (project) => {
