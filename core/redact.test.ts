@@ -108,9 +108,50 @@ describe('redact', () => {
       },
     )
 
+    it.each(['SLACK_WEBHOOK_URL', 'DISCORD_WEBHOOK', 'SENTRY_DSN', 'SIGNING_KEY_V2', 'ENCRYPTION_KEY_2', 'MASTER_KEY_OLD'])(
+      'hides the value of %s, also after the variable is gone',
+      (name) => {
+        const value = `made-up-${name.toLowerCase()}`
+        vi.stubEnv(name, value)
+        expect(redact(value)).toBe(`<${name}>`)
+        vi.unstubAllEnvs()
+        expect(redact(value)).toBe(`<${name}>`)
+      },
+    )
+
+    it('hides a value in an SQL literal and in the bytes of a parameter', () => {
+      const value = `made-up-o'Hex${'7'.repeat(60)}`
+      vi.stubEnv('QUOTED_KEY', value)
+      expect(redact(`values ('${value.replace("'", "''")}', '\\x${Buffer.from(value).toString('hex')}')`)).toBe(
+        "values ('<QUOTED_KEY>', '\\x<QUOTED_KEY>')",
+      )
+      expect(redact(inspect(Buffer.from(value)))).toMatch(/^<Buffer <QUOTED_KEY> \.\.\./)
+    })
+
+    it('hides the parts that code has split from a URL, and still removes them from the whole', () => {
+      const url = 'postgres://ada:made%2Fup+Pass9@db/shop?sslmode=verify-full&api_key=made-up-Param7'
+      vi.stubEnv('SHOP_URL', url)
+      expect(redact('made%2Fup+Pass9 made/up+Pass9 made-up-Param7 verify-full')).toBe(
+        '<SHOP_URL_PASSWORD> <SHOP_URL_PASSWORD> <SHOP_URL_API_KEY> verify-full',
+      )
+      expect(redact(url)).toBe('postgres://ada@db/shop?sslmode=verify-full')
+    })
+
     it.each([
-      ['PWD', 'made-up-Zx9Q'],
-      ['OLDPWD', 'made-up-Zx9Q'],
+      ['GET /rates?base=eur&api_key=abc1 fails', 'GET /rates?base=eur&api_key=<API_KEY> fails'],
+      ['{"url":"/hook?token=abc.def"} (/a?password=1).', '{"url":"/hook?token=<TOKEN>"} (/a?password=<PASSWORD>).'],
+      [`GET /maps?key=${'aZ9'.repeat(9)}`, 'GET /maps?key=<KEY>'],
+      ['PUT /write?token=17&key=cart-1', 'PUT /write?token=17&key=cart-1'],
+    ])('turns the request %s into %s', (request, redacted) => {
+      expect(redact(request)).toBe(redacted)
+      expect(redact(redacted)).toBe(redacted)
+    })
+
+    it.each([
+      ['PWD', 'made-up-Pw1A'],
+      ['OLDPWD', 'made-up-Pw2B'],
+      ['WEBHOOK_HOST', 'payments-0'],
+      ['KEY_PREFIX', 'orders:v2:'],
       ['MAX_TOKENS', '10000000'],
       ['DB_PASSWORD', 'Zx9-Qw7'],
       ['DB_PASSWORD', 'postgres'],

@@ -2,15 +2,20 @@
  * Removes secrets from what people read. Logs and reports get shared, so messages, progress, printed commands and pages pass through
  * `redact`. Data from which a replay or a worker computes must not.
  *
+ * The values of secrets are kept in one **registry**. A value enters it when it is seen in an environment, as a secret variable or as a part
+ * of a URL, and stays after that environment is gone.
+ *
  * An address need not be a valid URL: those that end up in error messages are often the malformed ones. The HTML pages also use this file,
  * so it must not import anything from Node.
  */
+
+import { getOrMake } from './get-or-make.ts'
 
 const secretParameter = /pass(?:w|phrase|code|(?![a-z]))|pwd|secret|token|credential|^auth$|(?:api|access|private)[-_]?key/i
 
 /** Matches the names of environment variables and flags whose values are secret. `PWD`, `MAX_TOKENS` and `BYPASS_CACHE` are not. */
 const secretName =
-  /pass(?:w|phrase)|secret|credential|(?:api|access|private)[-_]?key|token(?![a-z])|[-_]pwd(?![a-z])|(?:^|[-_]|db|pg)pass(?![a-z])|[-_](?:key|auth)$/i
+  /pass(?:w|phrase)|secret|credential|(?:api|access|private)[-_]?key|token(?![a-z])|[-_]pwd(?![a-z])|(?:^|[-_]|db|pg)pass(?![a-z])|(?:[-_](?:keys?|auth|salt|pepper)|(?:^|[-_])(?:dsn|webhook|(?:web)?hook[-_]?ur[il]))(?:[-_]?v?\d+|[-_](?:old|new|prev|previous|next|current|primary|secondary|base|b64|hex|pem))*$/i
 
 /** Matches `NAME=value`, `--name=value` and `--name value` in a command line. The value may be quoted. */
 const setting = /(?<=^|[\s;&|('"])(?:(?:--?)?([a-z_][\w.-]*)=|--?([a-z][\w.-]*) +(?!-))(?=("[^"]*"|'[^']*'|(?:\\.|[^\s'";&|])+))/gi
@@ -21,7 +26,26 @@ const urlInText = /(?<![a-z0-9+.-])[a-z][a-z0-9+.-]*:\/\/(?:[^\s"/:]*:(?!\d*")[^
 /** Matches a value that only stands for a secret: `$NAME` and its variants in other shells, or the `<NAME>` that has replaced it. */
 const reference = /^['"]*(?:\$[A-Z_][A-Z\d_]*|\$\{[\w:]+\}|%[A-Z_]\w{2,}%|<\w+>|)['"]*$/
 
+/** Matches a query in running text, also that of a request without a host. */
+const queryInText = /\?[\w.%[\]-]+=(?:<\w+>|[^\s"'`<>\\])*/g
+
+/** Matches the parameters that are secret only if their values are long, such as an API key or the signature of a URL. */
+const ambiguousParameter = /(?:^|[-_])(?:key|sig|signature)$/i
+
+/** Matches the values of settings such as `FENCING_TOKEN=1` and `--auth none`. */
+const plainSetting = /^(?:\d{1,7}|on|off|yes|no|true|false|none)$/i
+
 const minSecretLength = 8
+const minAmbiguousLength = 20
+
+/** Each node of a cluster may have its own value of a variable, and may generate another at each start. The oldest are forgotten. */
+const maxValuesPerName = 128
+/** The registry: the values that have been seen under each name, oldest first, for whole variables and for the parts of their URLs. */
+const registry = { variables: new Map<string, Set<string>>(), urlParts: new Map<string, Set<string>>() } as const
+/** Maps each form of the registry's values to the text that is shown instead. It is derived again after a change. */
+let registeredForms: Readonly<Record<keyof typeof registry, ReadonlyMap<string, string>>> | undefined
+/** The value with which each variable was last registered. */
+const lastValues = new Map<string, string>()
 
 /** The environment of this process. A simulation replaces `process.env` while a node runs, and so do some tests. */
 const realEnvironment = readEnvironment()
@@ -38,6 +62,9 @@ const keywordPair = /(^|\s+)(\w+)\s*=\s*(?:'(?:\\.|[^'\\])*'?|(?:\\.|\S)*)/gs
  */
 const secretKeyword = /^(?:(?:ssl)?password|pwd|oauth_client_secret)$/i
 
+/** Captures the password of an address. It ends at the last `@`, so it may contain any character. */
+const userPassword = /^[^:/[]*:(.*)@/s
+
 const windowsPath = /^[a-z]:(?:\\|\/(?!\/))/i
 
 /** Returns a connection string without its password and secret parameters. Everything else stays, so the result can be used in a command. */
@@ -48,8 +75,44 @@ export function redactUrl(url: string): string {
   return `${scheme}${redactAddress(address, scheme !== '')}${redactQuery(query)}`
 }
 
+/** Adds the secrets of an environment variable to the registry: its value if its name is secret, and the secret parts of a URL. */
+export function registerVariable(name: string, given: string): void {
+  if (lastValues.get(name) === given) return
+  lastValues.set(name, given)
+  const value = given.trim()
+  if (secretName.test(name)) register(registry.variables, name, value)
+  if (!/^[\w+:]+:\/\//.test(value)) return
+  const { address, query } = splitUrl(value)
+  const parameters = [...query.matchAll(/[?&]([^=&]*)=([^&#]*)/g)].filter(([, key = '', text = '']) => isSecretPair(key, text))
+  for (const [, key = '', text = ''] of [['', 'password', userPassword.exec(address)?.[1] ?? ''], ...parameters])
+    for (const form of [text, new URLSearchParams(`=${text.replace(/[+&]/g, encodeURIComponent)}`).get('') ?? ''])
+      register(registry.urlParts, toVariableName(`${name}_${key}`), form)
+}
+
+function register(secrets: Map<string, Set<string>>, name: string, value: string): void {
+  if (!isDistinctive(value) || reference.test(value)) return
+  const values = getOrMake(secrets, name, () => new Set<string>())
+  if (!values.delete(value)) registeredForms = undefined
+  values.add(value)
+  if (values.size > maxValuesPerName) values.delete(values.values().next().value as string)
+}
+
+function listForms(secrets: ReadonlyMap<string, ReadonlySet<string>>): Map<string, string> {
+  const forms = new Map<string, string>()
+  for (const [name, values] of secrets) for (const value of values) addForms(forms, value, `<${name}>`)
+  return forms
+}
+
+function addForms(forms: Map<string, string>, secret: string, shown: string): void {
+  for (const form of escapes.map((write) => write(secret))) if (!forms.has(form)) forms.set(form, shown)
+}
+
+function toVariableName(name: string): string {
+  return name.toUpperCase().replace(/\W/g, '_')
+}
+
 /**
- * Returns text without secrets. URLs lose their passwords and secret parameters, and the value of a secret environment variable becomes
+ * Returns text without secrets. URLs lose their passwords and secret parameters, and a value of the registry becomes
  * `<NAME>`, also where it is escaped. Call it before clipping or wrapping the text, since a part of a secret is not recognized. It is
  * idempotent.
  * @param sources addresses and command lines that the text may quote, such as the value of `--driver`. An address loses its secrets even if
@@ -102,10 +165,12 @@ export function referToSecretSettings(command: string): string {
 
 function createRedactor(sources: readonly string[]): (text: string) => string {
   const replacements = new Map<string, string>()
-  const replace = (secret: string, shown: string): void => {
-    for (const form of escapes.map((write) => write(secret))) if (!replacements.has(form)) replacements.set(form, shown)
+  const replace = (secret: string, shown: string): void => addForms(replacements, secret, shown)
+  // Nothing reports an assignment to the real environment, so it is read each time.
+  for (const { name, value } of findVariables(() => true)) {
+    registerVariable(name, value)
+    if (registry.variables.get(name)?.has(value)) replace(value, `<${name}>`)
   }
-  for (const { name, value } of findSecretVariables()) replace(value, `<${name}>`)
   for (const source of sources.map((argument) => argument.replace(/^--?[\w-]+=/, ''))) {
     if (isAddress(source)) {
       const safe = redactUrl(source)
@@ -118,7 +183,12 @@ function createRedactor(sources: readonly string[]): (text: string) => string {
       if (isDistinctive(value)) replace(value, shown)
     }
   }
-  return (text) => redactUrls(replaceAll(text, replacements))
+  registeredForms ??= { variables: listForms(registry.variables), urlParts: listForms(registry.urlParts) }
+  const { variables, urlParts } = registeredForms
+  // If a value has had several names, a present one is shown.
+  for (const [form, shown] of variables) if (!replacements.has(form)) replacements.set(form, shown)
+  // The parts come last, since a whole URL loses them without a trace.
+  return (text) => replaceAll(redactQueries(redactUrls(replaceAll(text, replacements))), urlParts)
 }
 
 /** A secret, and the name under which it is shown. */
@@ -169,13 +239,22 @@ function findSecretSettings(command: string): (Secret & { readonly prefix: strin
     const name = assigned ?? flag ?? ''
     const value = written.replace(/^(["'])(.*)\1$/s, '$2')
     if (!secretName.test(name) || isPath(value) || reference.test(value) || value.startsWith('$(')) return []
-    // Drivers also have settings such as `FENCING_TOKEN=1` and `--auth none`.
-    if (!/pass|pwd|secret/i.test(name) && /^(?:\d{1,7}|on|off|yes|no|true|false|none)$/i.test(value)) return []
-    return [{ name: name.toUpperCase().replace(/\W/g, '_'), prefix, written, value }]
+    if (isPlainSetting(name, value)) return []
+    return [{ name: toVariableName(name), prefix, written, value }]
   })
 }
 
-/** The forms in which text can contain a secret: as it is, in JSON (once or twice), as `util.inspect` quotes it, as `escapeInvisible` shows it, in a URL, and in a form. */
+function isPlainSetting(name: string, value: string): boolean {
+  return !/pass|pwd|secret/i.test(name) && plainSetting.test(value)
+}
+
+/** The number of bytes of a `Buffer` that `util.inspect` shows. */
+const inspectedBytes = 50
+
+/**
+ * The forms in which text can contain a secret: as it is, in JSON (once or twice), as `util.inspect` quotes it, as `escapeInvisible` shows it,
+ * in a URL, in a form, in an SQL literal, and in hexadecimal, as PostgreSQL and `util.inspect` show bytes.
+ */
 const escapes: readonly ((text: string) => string)[] = [
   (text) => text,
   escapeJson,
@@ -188,7 +267,16 @@ const escapes: readonly ((text: string) => string)[] = [
       .replaceAll('+', '%20')
       .replace(/%(?:2[1789]|7E)/g, decodePercents),
   encodeForm,
+  (text) => text.replaceAll("'", "''"),
+  (text) => text.replace(/['\\]/g, '$&$&'),
+  (text) => listHexBytes(text).join(''),
+  (text) => listHexBytes(text).join(' '),
+  (text) => listHexBytes(text).slice(0, inspectedBytes).join(' '),
 ]
+
+function listHexBytes(text: string): string[] {
+  return Array.from(new TextEncoder().encode(text), (byte) => byte.toString(16).padStart(2, '0'))
+}
 
 function encodeForm(text: string): string {
   return new URLSearchParams([['', text]]).toString().slice(1)
@@ -206,6 +294,18 @@ function replaceAll(text: string, replacements: ReadonlyMap<string, string>): st
 
 function redactUrls(text: string): string {
   return text.includes('://') ? text.replace(urlInText, redactUrlInText) : text
+}
+
+/** Replaces the values of secret parameters with their names. */
+function redactQueries(text: string): string {
+  const redactPair = (pair: string, name: string, value: string): string =>
+    isSecretPair(name, value) ? `${name}=<${toVariableName(name)}>` : pair
+  return text.replace(queryInText, (query) => query.replace(/(?<=[?&])([^=&?]+)=([^&]*?)(?=&|[),.;:\]}]*$)/g, redactPair))
+}
+
+function isSecretPair(name: string, value: string): boolean {
+  if (reference.test(value) || isPlainSetting(name, value)) return false
+  return secretParameter.test(decodePercents(name)) || (ambiguousParameter.test(name) && value.length >= minAmbiguousLength)
 }
 
 function redactUrlInText(match: string): string {
@@ -245,8 +345,7 @@ function splitUrl(url: string): UrlParts {
 }
 
 function redactAddress(address: string, hasScheme: boolean): string {
-  // The password ends at the last `@`, so it may contain any character.
-  const password = /^[^:/[]*:(.*)@/s.exec(address)?.[1]
+  const password = userPassword.exec(address)?.[1]
   if (password !== undefined) return reference.test(password) ? address : address.replace(/:.*@/s, '@').replace(/^@/, '')
   // `user:password` with the host missing or cut off. Digits alone are a port.
   return hasScheme ? address.replace(/^([^:/@[]*):(?!\d*(?:[/,#]|$)).*$/s, '$1') : address

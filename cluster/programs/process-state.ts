@@ -6,6 +6,7 @@ import { parseEnv } from 'node:util'
 import { UserError } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { RandomStream } from '../../core/random-stream.ts'
+import { registerVariable } from '../../core/redact.ts'
 import type { Patches } from '../../runtime/patches.ts'
 import type { Incarnation } from '../engine/simulator.ts'
 import { addressOf } from '../sandbox/addresses.ts'
@@ -49,7 +50,10 @@ class NodeEnvironment {
   text: string | undefined
   /** It converts assigned values, as the real object does. */
   readonly #view: NodeJS.ProcessEnv = new Proxy(this.#variables, {
-    set: (target, name, value) => this.#change(() => Reflect.set(target, name, String(value))),
+    set: (target, name, value) => {
+      registerVariable(String(name), String(value))
+      return this.#change(() => Reflect.set(target, name, String(value)))
+    },
     defineProperty: (target, name, descriptor) => this.#change(() => Reflect.defineProperty(target, name, descriptor)),
     deleteProperty: (target, name) => this.#change(() => Reflect.deleteProperty(target, name)),
   })
@@ -78,7 +82,9 @@ class NodeEnvironment {
 export function createEnvironment(host: string, variables: ProgramEnvironment): NodeJS.ProcessEnv {
   const inherited = Object.entries(process.env).filter(([name, value]) => !uninheritedPattern.test(name) && !isSetByRunner(name, value))
   const merged = Object.entries({ ...Object.fromEntries(inherited), HOSTNAME: host, ...variables })
-  return Object.fromEntries(merged.flatMap(([name, value]) => (value === undefined || value === null ? [] : [[name, String(value)]])))
+  const entries = merged.flatMap(([name, value]) => (value === undefined || value === null ? [] : [[name, String(value)] as const]))
+  for (const [name, value] of entries) registerVariable(name, value)
+  return Object.fromEntries(entries)
 }
 
 function isSetByRunner(name: string, value: string | undefined): boolean {

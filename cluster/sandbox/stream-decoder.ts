@@ -121,7 +121,7 @@ export class StreamDecoder {
 
   #peekTitle(): string | undefined {
     const match = startLinePattern.exec(this.#unread.toString('latin1'))
-    return match?.[1] ?? match?.[2]
+    return match?.[1] === undefined ? match?.[2] : redact(match[1])
   }
 
   #begin(title: string, placeholder: string | undefined): void {

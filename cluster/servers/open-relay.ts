@@ -2,6 +2,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { syncBuiltinESMExports } from 'node:module'
 import { RandomStream } from '../../core/random-stream.ts'
+import { registerVariable } from '../../core/redact.ts'
 import { installClocks, type VirtualClock } from '../../runtime/clocks.ts'
 import { Patches } from '../../runtime/patches.ts'
 import { installRandomness, type RandomSource } from '../../runtime/randomness.ts'
@@ -16,6 +17,7 @@ const preparedAtMs = epochMs - 1
 export async function openRelay(name: string, { server = '', prepare, observe }: ClusterProgram): Promise<Relay> {
   const kind = findServerKind(server)
   const url = server === kind ? undefined : server
+  if (url !== undefined) registerVariable(`${name}_url`, url)
   // `validatePrograms` has checked the types of `prepare` and `observe` for this kind.
   const options = { context: `checkCluster: programs.${name}`, url, prepare, observe, preparedAtMs, runPrepare } as RelayOptions<
     never,

@@ -1,6 +1,7 @@
 /** Converts between the values and the texts of PostgreSQL. */
 
 import { parseLosslessJson } from '../../core/lossless-json.ts'
+import { redact } from '../../core/redact.ts'
 import { formatValue } from '../../core/text/format-value.ts'
 
 /** Returns the parser for the text of a PostgreSQL type, by its OID. It covers booleans, numbers and JSON, and arrays of simple values. */
@@ -16,5 +17,11 @@ export function findPostgresParser(type: number): (text: string) => unknown {
 /** Returns a statement as reports show it. */
 export function fillParameters(sql: string, values: unknown): string {
   if (!Array.isArray(values)) return sql
-  return sql.replace(/\$(\d+)/g, (placeholder, n) => (n <= values.length ? formatValue(values[n - 1]) : placeholder))
+  return sql.replace(/\$(\d+)/g, (placeholder, n) => (n <= values.length ? formatParameter(values[n - 1]) : placeholder))
+}
+
+/** Only the first bytes of a buffer are shown, and those may be a part of a secret. */
+function formatParameter(value: unknown): string {
+  const text = Buffer.isBuffer(value) ? value.toString() : ''
+  return formatValue(redact(text) === text ? value : redact(text))
 }
