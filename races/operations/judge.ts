@@ -2,12 +2,14 @@
 import { sortBy } from '../../core/collections.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { mergeSampleCaveats, noCaveats, type SampleCaveats } from '../../properties/review/sample.ts'
+import { findTimedPaths, type ScaledRerun } from '../oracle/elapsed-time.ts'
+import { isWithinPath } from '../oracle/outcome-pattern.ts'
 import { ReplayStrategy } from '../search/replay-string.ts'
 import { excuseRefreshes, hasHarmlessEvents, hasRetried, isReproducible, listAttempts, listRecoveries } from './events.ts'
-import { patiences, type ScenarioExecution, type ScenarioExecutor, type SequentialStep } from './executor.ts'
+import { type Execution, nameResult, patiences, type ScenarioExecution, type ScenarioExecutor, type SequentialStep } from './executor.ts'
 import { listHistoryCalls } from './history.ts'
 import { dropInterruptedEffects } from './invocations.ts'
-import { findOrder, type OrderSource } from './object-spec.ts'
+import { findOrder, type Mismatch, type OrderSource } from './object-spec.ts'
 import type { OperationsPlan } from './options.ts'
 import type { ObjectProfile } from './profile.ts'
 import { createScenario, encodeReplay, listCalls, type ObjectScenario, type ScenarioCall } from './scenario.ts'
@@ -35,9 +37,15 @@ export class ScenarioJudge {
   readonly #executor: ScenarioExecutor
   readonly #profile: ObjectProfile
   /** The latest scenario, the key of its calls, and their sequential runs. Its variants with faults share them. */
-  #cache: { readonly scenario: ObjectScenario; readonly key: string; readonly tries: Map<string | undefined, OrderTrie> } | undefined
+  #cache: { readonly scenario: ObjectScenario; readonly key: string; readonly tries: Map<string, OrderTrie> } | undefined
   #hasGeneratedValues = false
   #isConfirming = false
+  /** The fields that hold timed numbers, without the IDs of their calls; see oracle/elapsed-time.ts. */
+  readonly #timed: Set<string> = new Set()
+  /** The paths of the numbers that vary even with a stopped clock. */
+  readonly #random: Set<string> = new Set()
+  /** Whether the comparison is between runs with a stopped clock. */
+  #isClockStopped = false
 
   constructor(plan: OperationsPlan, executor: ScenarioExecutor, profile: ObjectProfile) {
     this.#plan = plan
@@ -45,8 +53,59 @@ export class ScenarioJudge {
     this.#profile = profile
   }
 
-  /** Returns the first symptom of a run that `isWanted` accepts. A wrong call does not hide the next, because it is then ignored. */
+  /** Returns the first symptom of a run that `isWanted` accepts. If that is a timed number, the failure has the run with a stopped clock. */
   async findFailure(execution: ScenarioExecution, isWanted: (symptom: Symptom) => boolean): Promise<ScenarioFailure | null> {
+    let failure = await this.#findSymptom(execution, isWanted)
+    while (failure !== null && (await this.#learnFromFailure(failure))) failure = await this.#findSymptom(execution, isWanted)
+    const stopped = failure !== null || this.#timed.size === 0 ? undefined : await this.#replayScaled(execution, 0)
+    if (stopped === undefined) return failure
+    const isTimed = ({ mismatch }: Symptom): boolean =>
+      mismatch !== undefined && listDifferingNumbers(mismatch, stopped).some((path) => this.#timed.has(toField(path)))
+    this.#isClockStopped = true
+    return this.#findSymptom(stopped, (symptom) => isTimed(symptom) && isWanted(symptom)).finally(() => {
+      this.#isClockStopped = false
+    })
+  }
+
+  /** Seeks timed numbers among those in which a run differs from its closest order, and returns whether there are new ones. */
+  async #learnFromFailure({ execution, symptom: { mismatch } }: ScenarioFailure): Promise<boolean> {
+    if (mismatch === undefined) return false
+    const { run } = mismatch.node
+    const paths = listDifferingNumbers(mismatch, execution)
+    const rerun: ScaledRerun = async (timeScale) => (await this.#replayScaled(execution, timeScale))?.outcome
+    const hasFound = (await this.#learnTimed(paths, run, execution, rerun)) || (await this.#learnFromOrder(paths, run))
+    if (hasFound) this.#cache = undefined
+    return hasFound
+  }
+
+  #learnFromOrder(paths: readonly string[], run: SequentialRun): Promise<boolean> {
+    const rerun: ScaledRerun = async (timeScale) => (await this.#executor.runOrder(run.order, { timeScale })).outcome
+    return this.#learnTimed(paths, run, run.execution, rerun)
+  }
+
+  /**
+   * Examines the stored numbers, and the members of the results of operations that take time. Any other result reports the object's
+   * state, such as a total of durations, in which a stopped clock would hide a lost update.
+   */
+  async #learnTimed(paths: readonly string[], { pattern }: SequentialRun, source: Execution, rerun: ScaledRerun): Promise<boolean> {
+    const measuring = source.calls.filter(({ call }) => call.id > 0 && this.#profile.of(call.operation).takesTime)
+    const mayBeTimed = (path: string): boolean =>
+      !pattern.isResultPath(path) || measuring.some(({ call }) => path.startsWith(`${nameResult(call)}.`))
+    const candidates = paths.filter((path) => source.steps.run.callClock.hasElapsed && mayBeTimed(path) && !this.#timed.has(toField(path)))
+    const found = await findTimedPaths(candidates, pattern, source.outcome, rerun, this.#random)
+    for (const path of found) this.#timed.add(toField(path))
+    return found.length > 0
+  }
+
+  /** Repeats a run with a time scale, unless it then makes other choices or leaves other calls unfinished. */
+  async #replayScaled(execution: ScenarioExecution, timeScale: number): Promise<ScenarioExecution | undefined> {
+    const again = await this.#executor.runScenario(execution.scenario, new ReplayStrategy(execution.schedule), { timeScale })
+    const describe = ({ schedule, calls }: ScenarioExecution): string => schedule + String(calls.map(({ outcome }) => outcome?.isError))
+    return describe(again) === describe(execution) ? again : undefined
+  }
+
+  /** A wrong call does not hide the next, because it is then ignored. */
+  async #findSymptom(execution: ScenarioExecution, isWanted: (symptom: Symptom) => boolean): Promise<ScenarioFailure | null> {
     let symptom = listDirectSymptoms(execution).find(isWanted)
     for (const ignored = new Set<CallRecord>(); symptom === undefined; ) {
       if (ignored.size === 0 && (await this.#isRightWithoutCancelled(execution))) return null
@@ -215,17 +274,33 @@ export class ScenarioJudge {
       const key = encodeReplay(createScenario({ prefix: listCalls(scenario) }))
       this.#cache = { scenario, key, tries: this.#cache?.key === key ? this.#cache.tries : new Map() }
     }
-    const trie = getOrMake(this.#cache.tries, recovery, () => new OrderTrie())
+    const trie = getOrMake(this.#cache.tries, String([recovery, this.#isClockStopped]), () => new OrderTrie())
     const runOrder = async (order: readonly SequentialStep[]): Promise<void> => trie.add(await this.#runOrder(order))
     return { trie, runOrder, profile: this.#profile, ignoresMessages: this.#plan.createReference !== undefined }
   }
 
   async #runOrder(order: readonly SequentialStep[]): Promise<SequentialRun> {
-    const run = new SequentialRun(order, await this.#executor.runOrder(order))
+    const timeScale = this.#isClockStopped ? 0 : undefined
+    const timed = { has: (path: string) => timeScale === undefined && this.#timed.has(toField(path)) }
+    const run = new SequentialRun(order, await this.#executor.runOrder(order, { timeScale }), timed)
     if (this.#isConfirming || this.#hasGeneratedValues) await run.repeat(this.#executor, this.#isConfirming)
     this.#hasGeneratedValues ||= run.hasGeneratedValues
-    for (const { name, isFraction, isNumber } of run.varying.all)
-      if (!isFraction) this.varyingFields[isNumber ? 'numbers' : 'texts'].add(name.replace(/#\d+/, ''))
+    const fields = run.varying.all.filter(({ name, isFraction }) => !isFraction && !this.varyingFields.numbers.has(toField(name)))
+    const numbers = fields.flatMap(({ name, isNumber }) => (isNumber ? name : []))
+    await this.#learnFromOrder(numbers, run)
+    for (const { name, isNumber } of fields)
+      if (!this.#timed.has(toField(name))) this.varyingFields[isNumber ? 'numbers' : 'texts'].add(toField(name))
     return run
   }
+}
+
+/** Returns a path without the ID of its call. */
+function toField(path: string): string {
+  return path.replace(/#\d+/, '')
+}
+
+/** Lists the paths of the numbers in which a run differs from an order: those of the wrong call, or else all. */
+function listDifferingNumbers({ node, culprit }: Mismatch, { outcome }: Execution): string[] {
+  const paths = node.run.pattern.listDifferingNumbers(outcome)
+  return paths.filter((path) => culprit === undefined || isWithinPath(path, nameResult(culprit.call)))
 }

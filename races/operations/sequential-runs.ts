@@ -32,12 +32,13 @@ const rounding = { absolute: 1e-11, relative: 1e-14 } as const
 export class SequentialRun {
   readonly order: readonly SequentialStep[]
   readonly execution: SequentialExecution
-  readonly varying: VaryingFields = new VaryingFields()
+  readonly varying: VaryingFields
   readonly #outcomes: RaceOutcome[]
   readonly #differences: WeakMap<RaceOutcome, OutcomeDifference> = new WeakMap()
   #pattern: RaceOutcomePattern | undefined
 
-  constructor(order: readonly SequentialStep[], execution: SequentialExecution) {
+  constructor(order: readonly SequentialStep[], execution: SequentialExecution, timed: VaryingFields['timed']) {
+    this.varying = new VaryingFields(timed)
     this.order = order
     this.execution = execution
     this.#outcomes = [execution.outcome]
@@ -75,12 +76,13 @@ export class SequentialRun {
    */
   async repeat(executor: ScenarioExecutor, awaitsSecond: boolean): Promise<void> {
     const outcomes = this.#outcomes
+    const { timeScale } = this.execution.steps.run.settings
     const format = ({ results, state }: RaceOutcome): string => JSON.stringify([results, state])
     const findDiffering = (): RaceOutcome | undefined => outcomes.find((outcome) => this.pattern.matches(outcome) === false)
     do {
       const previous = format(outcomes.at(-1) as RaceOutcome)
       if (awaitsSecond && this.execution.steps.run.callClock.hasDatabase && containsWholeSeconds(previous)) await waitUntilNext(1000)
-      const { outcome } = await executor.runOrder(this.order, { repetition: outcomes.length, avoidedIds: listIntegers(previous) })
+      const { outcome } = await executor.runOrder(this.order, { repetition: outcomes.length, avoidedIds: listIntegers(previous), timeScale })
       if (outcomes.length === 1 && format(outcome) === previous) return
       outcomes.push(outcome)
       this.#pattern = undefined

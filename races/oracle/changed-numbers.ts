@@ -7,33 +7,52 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import type { Json } from '../../core/json.ts'
 import { beforeKey, deletedKey } from '../adapters/adapter.ts'
 import type { RaceExecution } from '../executor.ts'
+import { containsWord } from './fixtures.ts'
 import { readInitialData } from './initial-data.ts'
 import { copyValue, elementsOf, isJsonObject, isTableName, type RaceOutcome } from './outcome.ts'
+import { isNumberText } from './text-pattern.ts'
 
 /** The runs in which the old values of a field are sought to differ. */
 const maxRuns = 4
 
-/**
- * Returns the fields in which the calls replace a number that differs from run to run.
- * @param fields the paths of the varying fields, with `*` for the generated parts of names
- * @param runSerially runs one serial order, with `ExecutionSettings.observesSetup`
- */
-export async function listChangedNumbers(fields: readonly string[], runSerially: () => Promise<RaceExecution>): Promise<string[]> {
-  const oldValues = new Map(fields.map((field) => [field, new Set<string>()]))
-  const isUndecided = (): boolean => [...oldValues.values()].some(({ size }) => size === 1)
-  for (let i = 0; fields.length > 0 && (i === 0 || (i < maxRuns && isUndecided())); i++) {
-    const replaced = [...listReplacedNumbers(await runSerially())]
-    for (const [field, seen] of oldValues) {
-      const pattern = new RegExp(`^${field.replace(/[\\^$.+?()[\]{}|]/g, '\\$&').replaceAll('*', '.*')}$`)
-      const numbers = replaced.flatMap(([path, values]) => (pattern.test(path) ? values : []))
-      if (numbers.length > 0) seen.add(String(numbers.sort()))
-    }
-  }
-  return fields.filter((field) => (oldValues.get(field)?.size ?? 0) > 1)
+/** The numbers that `setup` has left at one path, and those that the calls have put in their place. */
+interface Replacement {
+  readonly old: readonly string[]
+  /** The amount by which their sum has changed, or `undefined` if a new number refers to other data or to a fixture. */
+  readonly change: number | undefined
 }
 
-/** Returns, by path, the numbers that `setup` has left and in whose place the calls have put others. */
-function listReplacedNumbers({ run, outcome }: RaceExecution): Map<string, string[]> {
+/**
+ * Returns the fields in which the calls replace a number that differs from run to run. One that is taken for an ID counts only if the calls
+ * always change it by the same amount, and so compute with it.
+ * @param fields the paths of the varying fields, with `*` for the generated parts of names
+ * @param presumedIds the paths of the numbers that are taken for IDs
+ * @param runSerially runs one serial order, with `ExecutionSettings.observesSetup`
+ */
+export async function listChangedNumbers(
+  fields: readonly string[],
+  presumedIds: readonly string[],
+  runSerially: () => Promise<RaceExecution>,
+): Promise<string[]> {
+  const seen = new Map([...fields, ...presumedIds].map((field) => [field, { old: new Set<string>(), changes: new Set<number>() }]))
+  const isUndecided = (): boolean => [...seen.values()].some(({ old }) => old.size === 1)
+  for (let i = 0; seen.size > 0 && (i === 0 || (i < maxRuns && isUndecided())); i++) {
+    const all = [...listReplacements(await runSerially())]
+    for (const [field, { old, changes }] of seen) {
+      const pattern = new RegExp(`^${field.replace(/[\\^$.+?()[\]{}|]/g, '\\$&').replaceAll('*', '.*')}$`)
+      const replacements = all.flatMap(([path, replacement]) => (pattern.test(path) ? replacement : []))
+      const numbers = replacements.flatMap((one) => one.old)
+      if (numbers.length === 0) continue
+      old.add(String(numbers.sort()))
+      changes.add(replacements.reduce((sum, { change = Number.NaN }) => sum + change, 0))
+    }
+  }
+  return [...seen].flatMap(([field, { old, changes }]) =>
+    old.size > 1 && (fields.includes(field) || (changes.size === 1 && !changes.has(Number.NaN))) ? field : [],
+  )
+}
+
+function listReplacements({ run, outcome }: RaceExecution): Map<string, Replacement> {
   const [before, after] = [new Map<string, string[]>(), new Map<string, string[]>()]
   for (const [name, value] of Object.entries(outcome.state)) {
     // In a table without a key, an update shows as a deletion and an insertion.
@@ -42,9 +61,17 @@ function listReplacedNumbers({ run, outcome }: RaceExecution): Map<string, strin
     collectScalars(value, name, after)
   }
   const subtract = (some: readonly string[], others: readonly string[] = []): string[] =>
-    [...new Set(some)].filter((one) => isNumber(one) && !others.includes(one))
+    [...new Set(some)].filter((one) => isNumberText(one) && !others.includes(one))
+  const sum = (numbers: readonly string[]): number => numbers.reduce((total, one) => total + Number(one), 0)
+  const fixtures = [...(outcome.clock.fixtures?.values() ?? [])]
   return new Map(
-    [...before].flatMap(([path, old]) => (subtract(after.get(path) ?? [], old).length > 0 ? [[path, subtract(old, after.get(path))]] : [])),
+    [...before].flatMap(([path, values]) => {
+      const [old, added] = [subtract(values, after.get(path)), subtract(after.get(path) ?? [], values)]
+      const elsewhere = [...fixtures, ...[...after].flatMap(([other, texts]) => (other === path ? [] : [other, ...texts]))]
+      const isReference = added.some((one) => elsewhere.some((text) => containsWord(text, one)))
+      const change = isReference || old.length !== added.length ? undefined : sum(added) - sum(old)
+      return added.length > 0 ? [[path, { old, change }]] : []
+    }),
   )
 }
 
@@ -88,11 +115,6 @@ function listResultFields({ results }: RaceOutcome): Map<string, { readonly call
       [...collectScalars(result, call, new Map())].map(([path, texts]) => [path, { call, text: String(texts) }] as const),
     ),
   )
-}
-
-/** Clients return large and exact numbers as text. */
-function isNumber(text: string): boolean {
-  return /^-?\d+(\.\d+)?(e[+-]\d+)?$/.test(text)
 }
 
 /** Adds the text of each value within another to the list for its path, and returns `found`. */

@@ -4,6 +4,7 @@ import { expiredValue } from '../adapters/adapter.ts'
 import { formatDifference } from './format-outcome.ts'
 import { type RaceOutcome, type RunClock, thrownKey, unorderedKey } from './outcome.ts'
 import { RaceOutcomePattern } from './outcome-pattern.ts'
+import { VaryingFields } from './varying-fields.ts'
 
 type State = RaceOutcome['state']
 
@@ -114,16 +115,7 @@ describe('a pattern of one value', () => {
       [table({ t: a, r: table(b) }, { t: b, r: table(a) })],
     ],
     ['noise', ['9ms'], ['8ms'], [['120ms']], [['120']]],
-    [
-      'a duration that varies',
-      { ttl: 5, queueMs: 5, took: 5, ms: 5 },
-      { ttl: 6, queueMs: 6, took: 6, ms: 6 },
-      [{ ttl: 70, queueMs: 70, took: 70, ms: 70 }],
-      [{ ttl: null, queueMs: 6, took: 6, ms: 6 }],
-    ],
-    ['a large duration that varies', { duration: 100_000 }, { duration: 200_000 }, [{ duration: 0 }], []],
-    ['a duration that is fixed', { ttl: 5 }, { ttl: 5 }, [{ ttl: 5 }], [{ ttl: 6 }]],
-    ['a varying number that is no duration', { msgs: 5 }, { msgs: 6 }, [], [{ msgs: 7 }]],
+    ['a number that is named like a duration', { ttl: 5, elapsed: 5 }, { ttl: 6, elapsed: 6 }, [], [{ ttl: 7, elapsed: 6 }, { ttl: 6, elapsed: 7 }]],
     ['a text in the field of a duration', { time: `t ${a}` }, { time: `t ${b}` }, [{ time: `t ${c}` }], [{ time: 7 }]],
     [
       'a clock reading in the field of a duration',
@@ -142,26 +134,13 @@ describe('a pattern of one value', () => {
     return { ...outcome, clock: { ...outcome.clock, ...clock } }
   }
 
-  it.each([
-    'elapsed',
-    'tookMs',
-    'durationMs',
-    'duration_ms',
-    'responseTime',
-    'retryAfter',
-    'retry_after',
-    'msBeforeNext',
-    'ms_before_next',
-  ])('lets the field %s differ by the virtual time of either run', (field) => {
-    const serial = withClock({ [field]: 100 }, { virtualMs: 10 })
-    const fits = (value: Json, virtualMs: number) =>
-      new RaceOutcomePattern(serial, [serial]).matches(withClock({ [field]: value }, { virtualMs }))
-    expect([fits(110, 0), fits(111, 0), fits(50, 50), fits(49, 50), fits('100', 50)]).toEqual([true, false, true, false, false])
-  })
-
-  it('takes neither the name of the data nor the middle of a name for that of a measured duration', () => {
-    const fits = (before: State, after: State) => learn(before, before).matches({ ...withClock(null, { virtualMs: 50 }), state: after })
-    expect([fits({ elapsed: 1 }, { elapsed: 2 }), fits({ x: { mistook: 1 } }, { x: { mistook: 2 } })]).toEqual([false, false])
+  it('lets a timed number have any value, but not a timestamp beside it', () => {
+    const nowMs = 1_893_456_000_000
+    const create = (observed: Json): RaceOutcome => withClock(observed, { firstMs: nowMs, lastMs: nowMs })
+    const serial = create([5, nowMs])
+    const pattern = new RaceOutcomePattern(serial, [serial], new VaryingFields(new Set(['observed'])))
+    const candidates = [[70.5, nowMs], ['70', nowMs], [null, nowMs], [5, nowMs + 9]]
+    expect(candidates.map((one) => pattern.matches(create(one)))).toEqual([true, false, false, false])
   })
 
   it('follows the IDs of a known generator across fields, and accepts the number of a fixture only if that was issued', () => {
@@ -192,14 +171,14 @@ describe('a pattern of one value', () => {
 
 describe('a pattern of results and data', () => {
   const create = (token: string, count = 1): RaceOutcome => ({
-    ...outcomeOf({ [`key s:${token}`]: 1, 'table t': table({ token }), 'key count': count, observed: { ttl: token.charCodeAt(0) } }),
+    ...outcomeOf({ [`key s:${token}`]: 1, 'table t': table({ token }), 'key count': count }),
     results: { a: { [thrownKey]: `no ${token}` }, b: count },
   })
   const varied = create('b2e4d6a8')
   const pattern = new RaceOutcomePattern(varied, [create('3f9a1c07'), varied])
 
   it('names the paths of its holes', () => {
-    expect([...pattern.generated]).toEqual(['a.message', 'key s:*', 'table t.token', 'observed.ttl'])
+    expect([...pattern.generated]).toEqual(['a.message', 'key s:*', 'table t.token'])
     expect(['key s:0c1d2e3f', 'key count', 'key other'].map((name) => pattern.isGeneratedName(name))).toEqual([true, false, false])
   })
 

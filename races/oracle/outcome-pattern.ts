@@ -13,7 +13,7 @@ import { elementsOf, isJsonObject, isTableName, type RaceOutcome, type RunClock,
 import { allowRoundedTimes } from './rounded-times.ts'
 import { compileRowId } from './row-ids.ts'
 import { listMembers, matchUnordered, pairRows, toCanonicalText, type ValuePattern } from './row-pairing.ts'
-import { isIdField, isSameOffset, type TextHole, TextSamples } from './text-pattern.ts'
+import { isIdField, isNearClock, isNumberText, isSameOffset, parseTime, type TextHole, TextSamples } from './text-pattern.ts'
 import { FieldSamples, type FieldVariation, maskVaryingWords, type Scalar, type VaryingFields } from './varying-fields.ts'
 
 /** The names of the results and the stored data that differ between two outcomes. */
@@ -24,12 +24,6 @@ export interface OutcomeDifference {
   readonly actualState: readonly string[]
 }
 
-/** Fields that hold a measured duration. They may differ by the virtual time that the calls took. */
-const measuredField = /^(elapsed|took|latency|waited|duration_?ms|response_?time|retry_?after|ms_?before_?next)/i
-/** Fields that hold a duration if they differ between serial runs. */
-const durationField = /duration|time|ttl|(_m|M)s$|^ms$/i
-/** Fields that hold the time until a deadline. If that is rounded to seconds, a millisecond can change it by 1. */
-const countdownField = /^ttl|expires_?in|resets?_?(in|after)|(seconds|time)_?(left|remaining)|remaining_?(sec|time)/i
 /** Matches a decimal fraction that is too small to be a time since 1970. */
 const fraction = /^-?\d{1,9}\.\d+(e-\d+)?$/
 /**
@@ -42,8 +36,10 @@ export class RaceOutcomePattern {
   readonly outcome: RaceOutcome
   /** The paths of the fields that have holes. */
   readonly generated: Set<string> = new Set()
-  /** The paths of the fractions, other than durations, that differ between the runs, as the level of a token bucket does if time moves. */
+  /** The paths of the fractions that differ between the runs, and are not timed; see elapsed-time.ts. */
   readonly varyingFractions: Set<string> = new Set()
+  /** The paths of the stored numbers that are taken for IDs, although no known generator has issued them. */
+  readonly presumedIds: Set<string> = new Set()
   readonly #ids: ReadonlySet<string>
   readonly #varying: VaryingFields | undefined
   readonly #serialRuns: readonly RaceOutcome[]
@@ -137,6 +133,27 @@ export class RaceOutcomePattern {
   /** Lists the paths of the fields that hold a value. */
   listFields(): string[] {
     return [...this.#places].flatMap((place) => (!place.isKey && place.read(this.outcome).some(isScalar) ? place.path : []))
+  }
+
+  /** Returns the numbers at a path of an outcome in ascending order, apart from timestamps and the old values of rows. */
+  readNumbers(path: string, outcome: RaceOutcome): number[] {
+    return [...this.#places]
+      .flatMap((place) => (place.path === path && !place.isKey && !place.isFixture ? place.read(outcome) : []))
+      .flatMap((value) => (isQuantity(value, outcome.clock) ? Number(value) : []))
+      .sort((a, b) => a - b)
+  }
+
+  /** Lists the paths at which two outcomes have as many numbers, but different ones. */
+  listDifferingNumbers(one: RaceOutcome, other: RaceOutcome = this.outcome, ignoresResults = false): string[] {
+    const paths = new Set([...this.#places].flatMap(({ part, path }) => (ignoresResults && part === 'results' ? [] : path)))
+    return [...paths].filter((path) => {
+      const [some, others] = [this.readNumbers(path, one), this.readNumbers(path, other)]
+      return some.length === others.length && String(some) !== String(others)
+    })
+  }
+
+  isResultPath(path: string): boolean {
+    return [...this.#results.keys()].some((name) => isWithinPath(path, name))
   }
 
   /** Returns whether an outcome differs at a place in the number or the kinds of its values, or only in the values. */
@@ -290,22 +307,13 @@ export class RaceOutcomePattern {
   #compileScalar(value: Scalar, place: Place): ValuePattern {
     const { clock } = this.outcome
     const parts = this.#split(value, place)
-    const isMeasured = measuredField.test(place.field)
-    const isDuration = isMeasured || durationField.test(place.field)
-    const isVarying = !place.samples().stable.has(String(value))
-    if (isVarying && !isDuration && fraction.test(String(value))) this.varyingFractions.add(place.path)
-    if (typeof value === 'number' && parts.every((part) => typeof part === 'string' || part.kind === 'id')) {
-      if (isVarying && isDuration) {
-        this.generated.add(place.path)
-        return { match: (other) => typeof other === 'number' }
-      }
-      const maxDifference = isMeasured ? Number.POSITIVE_INFINITY : Number(countdownField.test(place.field))
-      if (maxDifference > 0)
-        return {
-          match: (other, { virtualMs }) =>
-            typeof other === 'number' && Math.abs(other - value) <= Math.min(maxDifference, Math.max(virtualMs, clock.virtualMs)),
-        }
+    if (!place.isFixture && isQuantity(value, clock) && this.#varying?.timed.has(place.path)) {
+      this.generated.add(place.path)
+      return { match: (other, otherClock) => typeof other === typeof value && isQuantity(other, otherClock) }
     }
+    if (fraction.test(String(value)) && !place.samples().stable.has(String(value))) this.varyingFractions.add(place.path)
+    const isPresumedId = parts.some((part) => typeof part !== 'string' && part.kind !== 'time' && part.generators === undefined)
+    if (isPresumedId && place.part === 'state' && !place.isFixture && isQuantity(value, clock)) this.presumedIds.add(place.path)
     const pattern = this.#compileParts(value, parts, place)
     if (!isExact(pattern)) this.generated.add(place.path)
     return compileRowId(value, clock, place, allowRoundedTimes(value, clock, pattern), this.#serialRuns)
@@ -476,6 +484,11 @@ class Place {
 
 function isScalar(value: Json): value is Scalar {
   return typeof value !== 'object'
+}
+
+/** Returns whether a value is a number other than a timestamp. Clients return large and exact numbers as text. */
+function isQuantity(value: Json, clock: RunClock): boolean {
+  return isScalar(value) && isNumberText(String(value)) && !isNearClock(parseTime(String(value)) ?? Number.NaN, clock)
 }
 
 /** Returns whether a value is an updated row in which a column still has its old value. */

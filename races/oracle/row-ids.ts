@@ -2,8 +2,10 @@
  * Links the row IDs that SQLite has chosen to their rows, where they occur outside of keys and declared foreign keys.
  *
  * These IDs cannot be skipped as those of a sequence are, so no run tells an ID of 1 from a count. A field is taken to hold the IDs of a
- * table if it is named like an ID, and holds a new one in every serial run. That may be wrong, so an outcome has two ways to match: either
- * every such ID keeps its *rank* among the new IDs of its table, or every one refers to the same row as in the serial run.
+ * table if it holds a new one in every serial run. That may be wrong, so an outcome has two ways to match: either every such ID keeps its
+ * *rank* among the new IDs of its table, or every one refers to the same row as in the serial run.
+ *
+ * A name only makes this stricter. All fields that are named like IDs must match in the same way, while any other may keep its value.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Json } from '../../core/json.ts'
@@ -23,13 +25,13 @@ interface IdPlace {
 /** A table whose IDs a place holds. */
 interface TableLink {
   readonly table: string
-  /** Whether the IDs surely follow their rows. One that has the same rank in every order may belong to a fixture in another table. */
+  /** Whether the IDs follow their rows. One that has the same rank in every order may belong to a fixture in another table. */
   readonly followsRow: boolean
   /** Whether the values differ between serial runs, as they do with `AUTOINCREMENT`. */
   readonly varies: boolean
 }
 
-/** Matches the other fields that can hold an ID. A result without members has the empty name. */
+/** Matches the other fields that are named like IDs. A result without members has the empty name. */
 const otherIdField = /^$|rowid|location|url|href/i
 /** Matches the last number of a text. */
 const lastNumber = /\d+(?=\D*$)/
@@ -49,11 +51,12 @@ export function compileRowId(
   plain: ValuePattern,
   serialRuns: readonly RaceOutcome[],
 ): ValuePattern {
-  if (!ownClock.newRows?.size || !(isIdField(place.field) || otherIdField.test(place.field))) return plain
-  const tables = [...ownClock.newRows.keys()].filter(
-    // The rows of a table have no order, so only the name of a column shows what it refers to.
-    (table) => findRow(value, table, ownClock) !== undefined && (place.part === 'results' || isNamedAfter(place, table)),
-  )
+  if (!ownClock.newRows?.size || (place.part === 'state' && !/^\d+$/.test(String(value)))) return plain
+  const tables = [...ownClock.newRows.keys()].filter((table) => findRow(value, table, ownClock) !== undefined)
+  const isNamedLikeId =
+    place.part === 'results'
+      ? isIdField(place.field) || otherIdField.test(place.field)
+      : tables.some((table) => isNamedAfter(place, table))
   if (tables.length === 0) return plain
   const form = formOf(value)
   const known = getOrMake(knownLinks, place, () => new Map<string, TableLink[]>())
@@ -61,10 +64,12 @@ export function compileRowId(
     match: (other, clock, conditions) => {
       const links = getOrMake(known, String([serialRuns.length, form, tables]), () => findLinks(place, form, tables, serialRuns))
       if (links.length === 0 || clock.newRows === undefined || formOf(other) !== form) return plain.match(other, clock, conditions)
-      const alternatives = links.flatMap(({ table, followsRow, varies }) => {
+      if (!isNamedLikeId && other === value && links.every(({ followsRow }) => !followsRow)) return plain.match(other, clock, conditions)
+      const named = links.filter(({ table }) => isNamedAfter(place, table))
+      const alternatives = (named.length > 0 ? named : links).flatMap(({ table, followsRow, varies }) => {
         const [{ rank, token }, actual] = [findRow(value, table, ownClock) as NewRow, findRow(other, table, clock)]
         const choose = (way: 'rank' | 'row', ...pairs: MatchConditions['pairs']): MatchConditions => ({
-          pairs: followsRow ? [[compileRowId, way, compileRowId, place.path], ...pairs] : pairs,
+          pairs: followsRow && (isNamedLikeId || way === 'row') ? [[compileRowId, way, compileRowId, place.path], ...pairs] : pairs,
           choices: [],
         })
         return [
@@ -89,7 +94,9 @@ function findLinks(place: IdPlace, form: string, tables: readonly string[], seri
     const ranks = runs.map(({ clock, values }) => values.map((value) => findRow(value, table, clock)?.rank))
     // A random text that happens to end in an ID has its form in only one run.
     if (runs.length < 2 || ranks.flat().includes(undefined)) return []
-    return { table, followsRow: isNamedAfter(place, table) || differ(ranks), varies }
+    // The rows of a table have no order, so a column that follows several rows has the same ranks in every run.
+    const hasSeveral = place.part === 'state' && ranks.some((own) => new Set(own).size > 1)
+    return { table, followsRow: isNamedAfter(place, table) || hasSeveral || differ(ranks), varies }
   })
 }
 

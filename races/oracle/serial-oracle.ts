@@ -21,9 +21,11 @@ import {
   hasState,
   listOmittable,
   maxCallsInAllOrders,
+  type SerialReference,
   type SerialViolation,
 } from './comparison.ts'
 import { type Diagnosis, diagnose } from './diagnosis.ts'
+import type { ScaledRerun } from './elapsed-time.ts'
 import { findDisturbedTables, findFreeChoice, type ScheduleRerun } from './excuses.ts'
 import { OracleFindings } from './findings.ts'
 import type { FixtureScope } from './fixtures.ts'
@@ -138,7 +140,8 @@ export class SerialOracle {
 
   /** Compares a run with the serial runs so far. Unlike `findProblem`, it does not confirm a difference with fresh ones. */
   async findDifference(execution: RaceExecution): Promise<SerialViolation | null> {
-    return (await this.#compareWithOmissions(execution)) ?? this.#compare(this.#orderInRealTime(execution) ?? execution)
+    const problem = (await this.#compareWithOmissions(execution)) ?? this.#compare(this.#orderInRealTime(execution) ?? execution)
+    return problem ?? this.#compareTimedNumbers(execution)
   }
 
   /** Like `findDifference`, but runs nothing. */
@@ -202,6 +205,7 @@ export class SerialOracle {
     let problem = await this.#compareWithOmissions(execution)
     const mayBeExcused = problem !== null && problem.kind !== 'stuck' && problem.kind !== 'check'
     if (mayBeExcused && !(problem?.isMinor && ignoresMinor)) problem = await this.#seekExcuse(execution)
+    problem ??= await this.#compareTimedNumbers(execution)
     if (problem !== null) return problem.isMinor && ignoresMinor ? null : problem
     const { violation, reworded, assumed } = this.#describeComparison(execution)
     for (const name of reworded) this.#findings.reworded.add(name)
@@ -232,6 +236,8 @@ export class SerialOracle {
         (await this.orders.runDeferred(execution.run.backgroundWork.earlyPolls, () => this.#compare(execution) === null)))
     )
       return null
+    const hasTimedNumbers = await this.#serial.learnTimedNumbers(execution.outcome, this.#createScaledRerun(execution))
+    if (hasTimedNumbers && (await this.#compareWithOmissions(execution)) === null) return null
 
     await this.#refreshSerialRuns(execution)
     let problem = await this.#compareWithOmissions(execution)
@@ -297,13 +303,29 @@ export class SerialOracle {
     return this.#serial.widen(await this.#serial.selectVarying(candidates, outcomes, repeat), hasPassed)
   }
 
+  /** Returns how a run differs from the serial orders in its timed numbers, if it has their other values. */
+  async #compareTimedNumbers(execution: OrderedExecution): Promise<SerialViolation | null> {
+    const restricted = { ...execution, outcome: this.#serial.restrict(execution.outcome) }
+    const isMatch = (serial: SerialReference): boolean => compareExecution(restricted, [serial], this.#rules).violation === null
+    const wrong = await this.#serial.findWrongNumbers(restricted, isMatch, this.#createScaledRerun(execution))
+    return wrong.length === 0 ? null : (this.#compare(execution) ?? { kind: 'outcome' })
+  }
+
+  /** Returns the function that repeats a schedule with a time scale. A repetition with other steps counts as failed. */
+  #createScaledRerun({ replay, run }: RaceExecution): ScaledRerun {
+    return async (timeScale) => {
+      const settings = { expiryLimitMs: this.orders.expiryLimitMs, startsTogether: run.startsTogether, timeScale }
+      const again = await this.#executor.tolerateFailure(this.#executor.execute(new ReplayStrategy(replay), settings))
+      return again !== undefined && hasSameSteps(run, again.run) ? this.#serial.restrict(again.outcome) : undefined
+    }
+  }
+
   /** Runs a schedule again, and returns that run and whether it passes with the same steps. */
   async #replay({ replay, run, precedences = [] }: OrderedExecution): Promise<[again: RaceExecution, hasPassed: boolean]> {
     const settings = { expiryLimitMs: this.orders.expiryLimitMs, startsTogether: run.startsTogether }
     const again = await this.#executor.execute(new ReplayStrategy(replay), settings)
     // A follow-up has the replay string of its schedule, but other steps.
-    const [steps, repeatedSteps] = [run, again.run].map(({ trace }) => String(trace.map(({ id }) => id)))
-    return [again, steps === repeatedSteps && this.#compare({ ...again, precedences }) === null]
+    return [again, hasSameSteps(run, again.run) && this.#compare({ ...again, precedences }) === null]
   }
 
   /** Like `#compare`, but first runs as many of the orders without the omittable calls as it takes to explain the outcome. */
@@ -329,6 +351,10 @@ export class SerialOracle {
   #findBrokenTie({ run, outcome, conflicts }: RaceExecution): readonly string[] | undefined {
     return run.fault === undefined && conflicts.length === 0 ? findBrokenTie(this.#serial.ties, outcome) : undefined
   }
+}
+
+function hasSameSteps(one: RaceExecution['run'], other: RaceExecution['run']): boolean {
+  return String(one.trace.map(({ id }) => id)) === String(other.trace.map(({ id }) => id))
 }
 
 /** Returns whether a run may match a serial order in which keys expire, jobs are postponed or the background polls. */

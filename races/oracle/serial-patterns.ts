@@ -3,11 +3,12 @@
 import { badOption } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { waitUntilNext } from '../../runtime/real-time.ts'
-import type { RaceExecutor } from '../executor.ts'
+import type { RaceExecution, RaceExecutor } from '../executor.ts'
 import { findResultTies, type ResultTies } from './changed-numbers.ts'
 import { type ComparisonRules, hasState, type SerialReference } from './comparison.ts'
 import { dropPayloads, isEffectName } from './effects.ts'
 import type { OracleFindings } from './findings.ts'
+import type { ScaledRerun } from './elapsed-time.ts'
 import { type FixtureScope, selectFixtures } from './fixtures.ts'
 import { formatDifference } from './format-outcome.ts'
 import { elementsOf, errorOf, isTableName, type RaceOutcome } from './outcome.ts'
@@ -15,10 +16,12 @@ import { RaceOutcomePattern } from './outcome-pattern.ts'
 import { type CallPrecedence, respectsPrecedences } from './real-time-order.ts'
 import type { SerialRunner, SerialVariant } from './serial-runs.ts'
 import { listIntegers } from './text-pattern.ts'
+import { ElapsedTimeError, TimedNumbers } from './timed-numbers.ts'
 import { type FieldVariation, VaryingFields } from './varying-fields.ts'
 
 /** The runs of one serial order in which the same keys expire at the same points. */
 interface SerialSamples extends SerialReference {
+  readonly answers: readonly boolean[]
   /** Whether no key expires and no job is postponed. */
   readonly isPlain: boolean
   readonly outcomes: RaceOutcome[]
@@ -26,9 +29,6 @@ interface SerialSamples extends SerialReference {
   readonly varied: RaceOutcome[]
   patterns: readonly RaceOutcomePattern[]
 }
-
-/** Ends a search whose outcomes depend on how much time has passed, so that they can be compared only if it stands still. */
-export class ElapsedTimeError extends Error {}
 
 /**
  * The repetitions of a serial order in one round, after which its varying fields are sought. Two runs may differ by chance, for example if
@@ -45,7 +45,8 @@ export class SerialPatterns {
   readonly #samples: Map<string, SerialSamples> = new Map()
   /** The outcomes of all those runs. */
   readonly #outcomes: RaceOutcome[] = []
-  readonly varying: VaryingFields = new VaryingFields()
+  readonly varying: VaryingFields
+  readonly #timed: TimedNumbers
   /** The fixtures that are told apart. The calls may choose among the others by chance, as by their random IDs. */
   fixtureScope: FixtureScope = 'all'
   /** The effects and files whose structure differs between runs of one serial order, so that only their number can be compared. */
@@ -65,6 +66,8 @@ export class SerialPatterns {
     this.#rules = rules
     this.#findings = findings
     this.counted = counted
+    this.#timed = new TimedNumbers(executor, runner, rules)
+    this.varying = new VaryingFields(this.#timed.paths)
   }
 
   has({ order, answers }: SerialVariant): boolean {
@@ -136,7 +139,7 @@ export class SerialPatterns {
    * @throws ElapsedTimeError if the runs differ in more than varying fields while time moves, and UserError if they do while it stands still
    */
   async learn(order: readonly string[], answers: readonly boolean[], outcome: RaceOutcome, hasExpiry = false): Promise<void> {
-    const create = (): SerialSamples => ({ order, isPlain: answers.length === 0, hasExpiry, outcomes: [], varied: [], patterns: [] })
+    const create = (): SerialSamples => ({ order, answers, isPlain: answers.length === 0, hasExpiry, outcomes: [], varied: [], patterns: [] })
     const samples = getOrMake(this.#samples, JSON.stringify([order, answers]), create)
     const { hasCheck } = this.#rules
     const hasData = !hasCheck || hasState(outcome)
@@ -164,7 +167,9 @@ export class SerialPatterns {
       const repeat = async (): Promise<RaceOutcome> => (await this.#runner.run(order, answers, { avoidedIds, tickMs })).execution.outcome
       const repeated = await repeat()
       samples.varied.push(repeated)
-      const pattern = addSample(repeated)
+      addSample(repeated)
+      if (hasData && (await this.#timed.learn(samples, previous))) this.#compileAll()
+      const pattern = samples.patterns.at(-1) as RaceOutcomePattern
       // `check` lets time move, whatever an effect computes from it.
       const hasTimeMoved = !hasCheck && this.#executor.clock.hasMoved
       if (hasTimeMoved && !(await this.#areRandom(pattern.varyingFractions, repeat))) throw new ElapsedTimeError()
@@ -200,11 +205,33 @@ export class SerialPatterns {
     }
   }
 
+  /**
+   * Seeks timed numbers among those in which a schedule differs from the serial runs, and returns whether less is compared from now on.
+   * @throws ElapsedTimeError
+   */
+  async learnTimedNumbers(outcome: RaceOutcome, rerun: ScaledRerun): Promise<boolean> {
+    const hasFound = await this.#timed.learnFromSchedule(this.list(), this.restrict(outcome), rerun)
+    if (hasFound) this.#compileAll()
+    return hasFound
+  }
+
+  /**
+   * Returns the timed numbers of a schedule that are wrong. They are compared exactly from now on.
+   * @param isMatch returns whether the schedule has the other values of an order
+   * @throws ElapsedTimeError
+   */
+  async findWrongNumbers(execution: RaceExecution, isMatch: (serial: SerialReference) => boolean, rerun: ScaledRerun): Promise<string[]> {
+    const wrong = this.#timed.paths.size === 0 ? [] : await this.#timed.listWrong(execution, this.list().filter(isMatch), rerun)
+    this.#timed.compareExactly(wrong)
+    if (wrong.length > 0) this.#compileAll()
+    return wrong
+  }
+
   /** Returns whether some fractions vary even if time stands still, as the price of a random fixture does. */
   async #areRandom(paths: ReadonlySet<string>, repeat: () => Promise<RaceOutcome>): Promise<boolean> {
     const areKnown = (): boolean => [...paths].every((path) => this.#randomFractions.has(path))
     const outcomes: RaceOutcome[] = []
-    await this.#withStillClock(async () => {
+    await this.#executor.clock.whileStill(async () => {
       while (!areKnown() && outcomes.length <= repetitionsPerRound) {
         const outcome = await repeat()
         outcomes.push(outcome)
@@ -212,17 +239,6 @@ export class SerialPatterns {
       }
     })
     return areKnown()
-  }
-
-  async #withStillClock<T>(body: () => Promise<T>): Promise<T> {
-    const { clock } = this.#executor
-    const { isMoving } = clock
-    clock.isMoving = false
-    try {
-      return await body()
-    } finally {
-      clock.isMoving = isMoving
-    }
   }
 
   /** Repeats a comparison that has failed with ever fewer fixtures told apart, and returns the first scope with which it passes. */
@@ -259,7 +275,7 @@ export class SerialPatterns {
     const known = candidates.filter(({ name }) => this.varying.get(name) !== undefined)
     if (this.widen(this.#selectDiffering(known, outcomes), false)) return true
     // A field that depends on elapsed time can still be compared if time stands still, so it must not count as varying.
-    const varying = await this.#withStillClock(() => this.selectVarying(candidates, [], repeat))
+    const varying = await this.#executor.clock.whileStill(() => this.selectVarying(candidates, [], repeat))
     return this.widen(varying, pattern.listCrossedPaths(previous).length > 0)
   }
 
@@ -302,8 +318,12 @@ export class SerialPatterns {
    */
   widen(fields: readonly FieldVariation[], mayCoincide: boolean): boolean {
     if (!this.varying.widen(fields) && !(mayCoincide && this.varying.dropReferences())) return false
-    for (const samples of this.#samples.values()) this.#compilePatterns(samples)
+    this.#compileAll()
     return true
+  }
+
+  #compileAll(): void {
+    for (const samples of this.#samples.values()) this.#compilePatterns(samples)
   }
 
   #compilePatterns(samples: SerialSamples): void {

@@ -9,6 +9,7 @@ import { type ComparisonRules, hasState, type SerialViolation } from './comparis
 import { isEffectName } from './effects.ts'
 import type { OracleFindings } from './findings.ts'
 import { type FirstUseWork, findFirstUseViolation, listFirstUseWork } from './first-use.ts'
+import type { RaceOutcome } from './outcome.ts'
 import type { OutcomeDifference } from './outcome-pattern.ts'
 import type { SerialOrders } from './serial-orders.ts'
 import type { SerialPatterns } from './serial-patterns.ts'
@@ -75,6 +76,7 @@ export class SerialReview {
       (await this.#runner.run(this.#rules.calls, [], { observesSetup: true })).execution
     return listChangedNumbers(
       this.#serial.varying.all.map(({ name }) => name),
+      this.#orders.listPatterns().flatMap(({ presumedIds }) => [...presumedIds]),
       runSerially,
     )
   }
@@ -100,7 +102,11 @@ export class SerialReview {
   async findsChange(): Promise<boolean> {
     const patterns = this.#orders.serialOutcomes.map(({ pattern }) => pattern)
     const [first] = patterns
-    if (first === undefined || patterns.some(({ outcome }) => !this.#serial.matches(first, outcome))) return true
+    if (first === undefined) return true
+    const differs = (outcome: RaceOutcome, ignoresResults: boolean): boolean =>
+      !this.#serial.matches(first, outcome, ignoresResults) ||
+      first.listDifferingNumbers(outcome, first.outcome, ignoresResults).some((path) => this.#serial.varying.timed.has(path))
+    if (patterns.some(({ outcome }) => differs(outcome, false))) return true
     if (Object.keys(first.outcome.state).some((name) => name !== 'observed')) return true
     if (this.#options.observe === undefined && !this.#rules.hasCheck) return false
     const isStored = ({ request, error, isEmpty }: RaceLogEntry): boolean =>
@@ -110,8 +116,8 @@ export class SerialReview {
     if (this.#orders.doOperationsDependOnOrder) return true
     const settings = { isSerial: true, omitted: this.#rules.calls, limitsObserve: true }
     // `observe` may fail without the data that the calls create.
-    const idle = await this.#executor.execute({ choose: () => 0 }, settings).catch(() => this.#options.signal?.throwIfAborted())
-    return idle === undefined || idle.checkFailure !== null || !this.#serial.matches(first, idle.outcome, true)
+    const idle = await this.#executor.tolerateFailure(this.#executor.execute({ choose: () => 0 }, settings))
+    return idle === undefined || idle.checkFailure !== null || differs(idle.outcome, true)
   }
 
   /**

@@ -43,7 +43,7 @@ export class SerialRunner {
   readonly #findings: OracleFindings
   readonly #counted: ReadonlySet<string>
   readonly #onRun: () => void
-  /** The sleeps of the calls in each serial run, keyed by its order, answers and repeated call as JSON. */
+  /** The sleeps of the calls in each serial run, keyed by its order, answers, repeated call and time scale as JSON. */
   readonly #sleeps: Map<string, CallSleeps> = new Map()
   readonly #successes: SerialSuccesses = new SerialSuccesses()
 
@@ -79,7 +79,8 @@ export class SerialRunner {
    */
   async run(order: readonly string[], answers: readonly boolean[], settings: ExecutionSettings = {}): Promise<SerialRun> {
     const run = await this.#runOnce(order, answers, settings)
-    const isPlain = order.length === this.#calls.length && answers.length === 0 && !settings.repeated && !settings.awaitsLeftovers
+    const isVaried = settings.repeated !== undefined || settings.awaitsLeftovers === true || settings.timeScale !== undefined
+    const isPlain = order.length === this.#calls.length && answers.length === 0 && !isVaried
     if (!isPlain) return run
     const repeat = (): Promise<SerialRun> => this.#runOnce(order, [], settings)
     return this.#successes.add(order, run, repeat, (other) => this.#runOnce(other, [], {}))
@@ -90,7 +91,7 @@ export class SerialRunner {
     const ttls: number[] = []
     const positions = this.#calls.map((name) => order.indexOf(name))
     const ask = (ttlMs: number): boolean => answers[ttls.push(ttlMs) - 1] === true
-    const sleeps = getOrMake(this.#sleeps, JSON.stringify([order, answers, settings.repeated]), () => new CallSleeps())
+    const sleeps = getOrMake(this.#sleeps, JSON.stringify([order, answers, settings.repeated, settings.timeScale]), () => new CallSleeps())
     let startedCall = -1
     const strategy: SchedulingStrategy = {
       choose: (steps) => {
@@ -109,8 +110,10 @@ export class SerialRunner {
     const execution = await this.#executor.execute(strategy, { ...settings, isSerial: true, omitted })
     const { trace, calls, overlappedCalls } = execution.run
     if (sleeps.endRun(trace)) return this.#runOnce(order, answers, settings)
-    for (const call of sleeps.waitingCalls) this.#findings.addOverlap(calls[call]?.name, 'a job')
-    for (const name of overlappedCalls) this.#findings.addOverlap(name, 'another call')
+    if (settings.timeScale === undefined) {
+      for (const call of sleeps.waitingCalls) this.#findings.addOverlap(calls[call]?.name, 'a job')
+      for (const name of overlappedCalls) this.#findings.addOverlap(name, 'another call')
+    }
     const results = Object.fromEntries(Object.entries(execution.outcome.results).filter(([name]) => !omitted.includes(name)))
     return { execution: { ...execution, outcome: dropPayloads({ ...execution.outcome, results }, this.#counted) }, ttls }
   }

@@ -172,6 +172,10 @@ export function listIntegers(text: string): number[] {
     )
 }
 
+export function isNumberText(text: string): boolean {
+  return /^-?\d+(\.\d+)?(e[+-]\d+)?$/.test(text)
+}
+
 export function isIdField(name: string): boolean {
   return /(^|_)(id|ID|by)s?$|[a-z](Id|ID|By)s?$|^(owner|author|parent)$/.test(name)
 }

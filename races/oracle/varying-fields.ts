@@ -99,7 +99,13 @@ export class FieldSamples {
 
 /** The varying fields of one search. */
 export class VaryingFields {
+  /** The paths of the timed numbers; see elapsed-time.ts. */
+  readonly timed: Pick<ReadonlySet<string>, 'has'>
   readonly #fields: Map<string, FieldVariation> = new Map()
+
+  constructor(timed: VaryingFields['timed']) {
+    this.timed = timed
+  }
 
   get all(): FieldVariation[] {
     return [...this.#fields.values()]

@@ -127,7 +127,7 @@ describe('time between steps', () => {
     expect((await search(() => `${Date.now().toString(36)}-${randomUUID()}`)).exhausted).toBe(true)
   })
 
-  it('stands still, and says so, if outcomes depend on the elapsed time', async () => {
+  it('compares the level of a token bucket with a stopped clock', async () => {
     const search = (isAtomic: boolean) => {
       async function take(bucket: { tokens: number; filledMs?: number }) {
         const before = bucket.tokens
@@ -138,7 +138,7 @@ describe('time between steps', () => {
       return checkRaces({ ...twice(() => ({ tokens: 10 }), take), observe: ({ tokens }) => tokens })
     }
     expect((await raceOf(search(false))).message).toContain('observed = 9')
-    expect(await search(true)).toMatchObject({ exhausted: true, warnings: [], untested: [expect.stringContaining('Time stood still')] })
+    expect(await search(true)).toMatchObject({ exhausted: true, warnings: [], untested: [] })
   })
 
   it('keeps moving beside a random fraction', async () => {

@@ -39,6 +39,8 @@ const offsetsMs = { uptime: 0, hrtime: 0 }
 /** The largest step between readings of `process.hrtime`. The steps cycle from 1 ns up to it. */
 const maxHrtimeStepNs = 97
 let hrtimeReadings = 0
+/** The readings of `process.hrtime` after which even a stopped clock moves, because code may spin until it does. */
+const maxEqualHrtimes = 1000
 
 /** Measures the offsets of the real monotonic clocks. Call it before a search, outside any run. */
 export function measureClockOffsets(): void {
@@ -63,6 +65,8 @@ export class RaceClock implements VirtualClock {
   isReadInStep = false
   /** Whether code has read a clock that moves between steps. */
   hasMoved = false
+  /** Whether code has read a clock on which time had passed. */
+  hasElapsed = false
   /** Whether a statement has reached a database whose clock runs at the real rate. */
   hasDatabase = false
   /** Whether a statement has read its clock with a lead. */
@@ -87,9 +91,14 @@ export class RaceClock implements VirtualClock {
   /** The distances of the clocks from the real date, once they run at the real rate again. */
   #finalLeadsMs: { readonly date: number; readonly monotonic: number } | undefined
   #hrtimeDriftNs = 0
+  readonly #timeScale: number | undefined
 
-  /** @param readVirtualMs returns the time that timers have skipped since the start of the calls */
-  constructor(readVirtualMs: () => number, motion: ClockMotion | undefined, database: DatabaseClockMode | undefined) {
+  /**
+   * @param readVirtualMs returns the time that timers have skipped since the start of the calls
+   * @param timeScale see `RunSettings.timeScale`
+   */
+  constructor(readVirtualMs: () => number, motion: ClockMotion | undefined, database: DatabaseClockMode | undefined, timeScale?: number) {
+    this.#timeScale = timeScale
     this.#database = database
     this.#readVirtualMs = readVirtualMs
     this.#motion = motion
@@ -107,14 +116,26 @@ export class RaceClock implements VirtualClock {
 
   get dateMs(): number {
     if (this.#finalLeadsMs !== undefined) return realDateNow() + this.#finalLeadsMs.date
-    const followsTimers = this.#motion === undefined || this.#motion.isStopwatchReading()
-    return followsTimers ? this.#monotonicMs + (this.mockOffsetMs ?? 0) : this.readDate()
+    if (this.#motion?.isStopwatchReading()) return this.#monotonicMs + (this.mockOffsetMs ?? 0)
+    return this.scaleDate(this.#motion === undefined ? this.#monotonicMs + (this.mockOffsetMs ?? 0) : this.readDate())
   }
 
   get uptimeMs(): number {
     this.hasMoved ||= this.#motion !== undefined
     const steps = this.#steps * (this.#motion?.tickMs ?? 0)
-    return this.#monotonicMs + offsetsMs.uptime + steps * uptimeStepMs
+    return this.startMs + offsetsMs.uptime + this.scale(this.#monotonicMs - this.startMs + steps * uptimeStepMs)
+  }
+
+  /** Returns the time that code sees pass during a span since the start of the calls. After the calls, time has its real rate. */
+  scale(span: number): number {
+    this.hasElapsed ||= span > 0
+    return this.#finalLeadsMs === undefined ? span * (this.#timeScale ?? 1) : span
+  }
+
+  /** Like `scale`, for a date. */
+  scaleDate(dateMs: number): number {
+    const originMs = this.startMs + (this.mockOffsetMs ?? 0)
+    return originMs + this.scale(dateMs - originMs)
   }
 
   /** Returns the date without advancing it. */
@@ -147,11 +168,12 @@ export class RaceClock implements VirtualClock {
 
   /**
    * Returns the monotonic time in nanoseconds. Each reading is a few nanoseconds after the last, because applications use readings as
-   * unique names. The steps vary, so that the serial comparison recognizes a measured duration as a generated value.
+   * unique names. The steps vary, so that the serial comparison recognizes a reading as a generated value.
    */
   readHrtime(): bigint {
-    this.#hrtimeDriftNs += 1 + (hrtimeReadings++ % maxHrtimeStepNs)
-    return BigInt(this.#monotonicMs + offsetsMs.hrtime) * 1_000_000n + BigInt(this.#hrtimeDriftNs)
+    this.#hrtimeDriftNs += this.#timeScale === undefined ? 1 + (hrtimeReadings++ % maxHrtimeStepNs) : 1
+    const driftNs = Math.max(this.scale(this.#hrtimeDriftNs), this.#hrtimeDriftNs - maxEqualHrtimes)
+    return BigInt(this.startMs + offsetsMs.hrtime + this.scale(this.#monotonicMs - this.startMs)) * 1_000_000n + BigInt(driftNs)
   }
 
   /** Makes the next reading later than the previous one, and than those of a database if the previous step ran there. */

@@ -23,10 +23,23 @@ export class SearchClock {
   isMoving = true
   /** Whether a run has read a clock that moves between steps. */
   hasMoved = false
+  /** Whether a run has read a clock on which time had passed. */
+  hasElapsed = false
   /** The real date at which the current run began its `setup`. */
   #beganMs = 0
   /** The time from `setup` to the last reading in the previous run, or 0 if that run read no date. */
   #spanMs = 0
+
+  /** Calls `body`, in whose runs only timers advance the clocks. */
+  async whileStill<T>(body: () => Promise<T>): Promise<T> {
+    const { isMoving } = this
+    this.isMoving = false
+    try {
+      return await body()
+    } finally {
+      this.isMoving = isMoving
+    }
+  }
 
   /** Waits for the next second if the run would probably not fit into this one, and returns the settings of the run's clock. */
   async beginRun(tickMs: number): Promise<ClockMotion | undefined> {
@@ -39,9 +52,10 @@ export class SearchClock {
    * Waits for the real clock to pass a run's readings, since generators of IDs may refuse a clock that goes back.
    * @returns whether the run has crossed into another second, and would probably not do so again
    */
-  async endRun({ startMs, mockOffsetMs, driftMs, hasMoved }: RaceClock): Promise<boolean> {
+  async endRun({ startMs, mockOffsetMs, driftMs, hasMoved, hasElapsed }: RaceClock): Promise<boolean> {
     const lastMs = startMs + driftMs
     this.hasMoved ||= hasMoved
+    this.hasElapsed ||= hasElapsed
     if (mockOffsetMs !== undefined) return false
     this.#spanMs = driftMs === 0 ? 0 : lastMs - this.#beganMs
     if (driftMs > 0) await waitUntilDate(Math.min(lastMs, realDateNow() + maxLeadMs))

@@ -97,15 +97,16 @@ export class RunKeyspace {
 
   /** The virtual time by which keys age. The last rounds of a poller that does not use Redis must not expire the data of the calls. */
   get nowMs(): number {
-    const { phase, nowMs, backgroundWork } = this.run
-    return phase === 'running' ? nowMs : Math.max(backgroundWork.pollingSinceMs ?? nowMs, this.#sweptMs)
+    const { phase, nowMs, backgroundWork, settings } = this.run
+    const { timeScale = 1 } = settings
+    return phase === 'running' ? nowMs * timeScale : Math.max((backgroundWork.pollingSinceMs ?? nowMs) * timeScale, this.#sweptMs)
   }
 
   /** Returns the clock for a command. */
   readClock(database: RedisDatabase, request: RedisRequest, parksKeys: boolean): RedisClock {
     const { nowMs } = this
     const { phase, callClock } = this.run
-    const dateMs = phase === 'running' && readsTime(request) ? callClock.readDate() : callClock.peekDate()
+    const dateMs = callClock.scaleDate(phase === 'running' && readsTime(request) ? callClock.readDate() : callClock.peekDate())
     const unconfirmedKeys = request.keys.filter((name) => {
       const { parkingCommands = 0, hasRealTtl } = this.track(database, name)
       return parkingCommands > 0 && !hasRealTtl
@@ -199,7 +200,7 @@ export class RunKeyspace {
     // Overlapping calls can all read the clock before the expiry, for example to name a window. The serial runs must cover that too.
     const hasLaterCall = this.run.hasPendingSteps(({ kind }) => kind === 'start')
     this.#keepsClock ??= this.run.settings.isSerial === true && this.#isCompared && hasLaterCall && this.run.decide(question)
-    if (this.#keepsClock) await this.#expire(key)
+    if (this.#keepsClock || this.run.settings.timeScale === 0) await this.#expire(key)
     else await this.#advancePast(deadlineMs)
     return `${formatKey(key)} expires early (its time to live is ${formatTtl(key.ttl.ms)})`
   }
@@ -289,7 +290,7 @@ export class RunKeyspace {
       const dueMs = await this.#readDeadline(key)
       if (dueMs !== null && !this.run.isFenced) await this.#park(key, dueMs + leapMs)
     }
-    this.run.suspendFor(leapMs)
+    this.run.suspendFor(Math.ceil(leapMs / (this.run.settings.timeScale ?? 1)))
     await this.expireDueKeys()
   }
 
