@@ -41,9 +41,12 @@ export function controlled<This, Args extends unknown[], Result>(
     if (call === undefined) return refuseIfFenced() ?? send()
     const text = (): string => `${name}(${args.map(formatValue).join(', ')})`
     const sendEffect = async (): Promise<Awaited<Result>> => {
-      const sent = { payload: copyValue(args.map(omitSignal)), idempotencyKey: options.idempotencyKey?.(...args)?.toString() }
+      const idempotencyKey = options.idempotencyKey?.(...args)?.toString()
+      // An argument that cannot be copied must fail the search, and not the call.
+      const sent = (async () => ({ payload: copyValue(args.map(omitSignal), [], `an argument of ${name}`), idempotencyKey }))()
+      sent.catch(() => {})
       const result = await send()
-      call.run.addEffect({ name, text: name, args, read: async () => sent })
+      call.run.addEffect({ name, text: name, args, read: () => sent })
       return result
     }
     return scheduleOperation(call, {

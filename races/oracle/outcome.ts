@@ -60,12 +60,14 @@ export const thrownKey = '<throws>'
 const bodyTimeoutMs = 10_000
 /** Bounds the copy of a result that refers to a socket or a client, whose object graph has a vast number of paths. */
 const maxObjects = 1_000_000
+/** Bounds the nesting of a value, because copying, comparing and showing it recurse. */
+const maxDepth = 500
 
 /**
  * Copies the results of a run's calls and its stored data to JSON.
  * @param state `null` to copy only the errors of the calls
  * @param firstMs the real time before `setup`
- * @throws Error if a value is too large, or the body of a response does not end
+ * @throws Error if a value is too large or too deep, or the body of a response does not end
  */
 export async function captureOutcome(
   run: Run,
@@ -76,9 +78,9 @@ export async function captureOutcome(
   const copier = new ValueCopier()
   const results = run.calls.map(({ name, outcome }) => [
     name,
-    outcome?.isError ? copyError(outcome.value) : state && copier.copy(outcome?.value),
+    outcome?.isError ? copyError(outcome.value) : state && copier.copyNamed(outcome?.value, `the result of ${name}`),
   ])
-  const stored = Object.entries(state ?? {}).map(([name, value]) => [name, copier.copy(value)])
+  const stored = Object.entries(state ?? {}).map(([name, value]) => [name, copier.copyNamed(value, name === 'observed' ? 'the result of observe' : name)])
   await Promise.all(copier.bodyReads)
   const { driftMs, ticks, mockOffsetMs, mockedMs } = run.callClock
   const lastMs = run.clock?.dateMs ?? realDateNow() + (mockOffsetMs ?? 0)
@@ -99,10 +101,11 @@ export async function captureOutcome(
 /**
  * Copies a value that the application may change before the run ends.
  * @param bodyReads receives the promises after which the copies of HTTP responses have their bodies
+ * @param subject names the value in an error
  */
-export function copyValue(value: unknown, bodyReads: Promise<void>[] = []): Json {
+export function copyValue(value: unknown, bodyReads: Promise<void>[] = [], subject = 'a value'): Json {
   const copier = new ValueCopier()
-  const copy = copier.copy(value)
+  const copy = copier.copyNamed(value, subject)
   bodyReads.push(...copier.bodyReads)
   return copy
 }
@@ -130,7 +133,7 @@ export function elementsOf(value: Json | undefined): readonly Json[] | undefined
 /** Returns the result that stands for the error of a call. */
 export function copyError(thrown: unknown): Json {
   const isPlain = typeof thrown === 'object' && thrown !== null && !(thrown instanceof Error)
-  return { [thrownKey]: isPlain ? JSON.stringify(copyValue(thrown)) : thrownText(thrown) }
+  return { [thrownKey]: isPlain ? JSON.stringify(copyValue(thrown, [], 'a thrown value')) : thrownText(thrown) }
 }
 
 /** Replaces each JSON Web Token in a text with its claims. Whether two tokens are equal depends on the seconds in which they were signed. */
@@ -155,6 +158,13 @@ class ValueCopier {
   readonly bodyReads: Promise<void>[] = []
   readonly #ancestors: Set<object> = new Set()
   #objects = 0
+  #subject = ''
+
+  /** @param subject names the value in an error */
+  copyNamed(value: unknown, subject: string): Json {
+    this.#subject = subject
+    return this.copy(value)
+  }
 
   copy(value: unknown): Json {
     if (value == null) return null
@@ -165,6 +175,8 @@ class ValueCopier {
     if (this.#ancestors.has(value)) return '<circular>'
     if (++this.#objects > maxObjects)
       throw badOption('checkRaces: the outcome is too large to compare; return plain data from the calls, or give check or observe')
+    if (this.#ancestors.size === maxDepth)
+      throw badOption(`checkRaces: ${this.#subject} is nested more than ${maxDepth} levels deep; flatten it, as by listing its elements in an array`)
     this.#ancestors.add(value)
     const copy = this.#copyObject(value)
     this.#ancestors.delete(value)
@@ -218,10 +230,11 @@ class ValueCopier {
    */
   #copyResponse(status: number, body: Promise<string> | undefined): Json {
     const copy: Record<string, Json> = { status }
+    const subject = this.#subject
     const read = async (text: Promise<string>): Promise<void> => {
       if (!(await settlesWithin(text, bodyTimeoutMs)))
         throw badOption('checkRaces: the body of a returned response does not end; return its status instead')
-      copy['body'] = this.copy(await text.catch(() => '<incomplete>'))
+      copy['body'] = this.copyNamed(await text.catch(() => '<incomplete>'), subject)
     }
     if (body !== undefined) this.bodyReads.push(read(body))
     return copy
