@@ -85,7 +85,7 @@ const maxRelatedConflicts: number = 4
  * Returns the cause of a race, or `undefined` if the schedule does not show one.
  * @param differing the lowercase names of the tables, keys and files that differ from the serial orders
  * @param differingCalls the calls that may contribute to the difference in ways that their steps do not show, such as their results
- * @param failures if the data and effects are right, the calls that fail only in this schedule, each with a predicate such as `threw`
+ * @param failures if the data and effects are those of a serial order, the calls that fail only in this schedule, each with a predicate such as `threw`
  * @internal
  */
 export function findCause(

@@ -85,7 +85,7 @@ describe('a status of 500 that only a concurrent schedule has', () => {
   })
 })
 
-describe('the report of right data with wrong results', () => {
+describe('the report of serial data with wrong results', () => {
   it('says so first, and has the remedy before the schedule', async () => {
     const setup = () => {
       const counter = {
@@ -97,7 +97,19 @@ describe('the report of right data with wrong results', () => {
     }
     const next = ({ add, get }: ReturnType<typeof setup>) => add().then(get)
     const { message } = await raceOf(checkRaces({ setup, calls: { ann: next, bob: next }, observe: ({ n }) => n }))
-    expect(message).toMatch(/^Race: (only the results differ:|the data and effects are right).*results: \{ ignore: true \}\n\n {3}1 /s)
+    expect(message).toMatch(/^Race: (only the results differ:|the data and effects are those of a serial order).*results: \{ ignore: true \}\n\n {3}1 /s)
+  })
+
+  it('neither calls the data right nor advises ignoring results if a limiter admits two calls', async () => {
+    const read = controlled(async (limiter: { n: number }) => limiter.n, 'get')
+    const admit = async (limiter: { n: number }) => {
+      const isAdmitted = (await read(limiter)) < 1
+      limiter.n++
+      return isAdmitted
+    }
+    const { message } = await raceOf(checkRaces({ setup: () => ({ n: 0 }), calls: { ann: admit, bob: admit }, observe: ({ n }) => n }))
+    expect(message).toContain('the data and effects are those of a serial order')
+    expect(message).not.toMatch(/\bright\b|ignore/)
   })
 })
 

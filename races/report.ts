@@ -141,7 +141,7 @@ function summarizeRace(report: RaceReport): RaceSummary {
       // ORMs wrap the server's error, which says what went wrong, in one that quotes the query.
       const reason = cause instanceof Error && cause.cause instanceof Error ? cause.cause.message : ''
       const text = message.includes(reason) ? `"${message}"` : `"${message}" (${reason})`
-      return `${call} throws ${text.replace(/\s*\n\s*/g, ' ')}, which no call does in a serial order${problem.hasRightData ? '; the data and effects are right' : ''}`
+      return `${call} throws ${text.replace(/\s*\n\s*/g, ' ')}, which no call does in a serial order${problem.hasSerialData ? '; the data and effects are those of a serial order' : ''}`
     })
     .with({ kind: 'check' }, ({ message }) => `check failed: ${message}`)
     .with(
@@ -152,13 +152,13 @@ function summarizeRace(report: RaceReport): RaceSummary {
       { kind: 'repeated' },
       ({ name }) => `the calls repeat ${visible(clip(name, 120))} on first use, although later calls do not need it`,
     )
-    .with({ kind: 'outcome' }, ({ hasRightData, reversed }) => {
+    .with({ kind: 'outcome' }, ({ hasSerialData, reversed }) => {
       if (reversed !== undefined) return `only a serial order that contradicts real time has this outcome: ${describePrecedences(reversed)}`
       const [failure] = failures
       if (failure === undefined)
-        return hasRightData ? 'the data and effects are right, but no serial order has these results' : 'no serial order has this outcome'
+        return hasSerialData ? 'the data and effects are those of a serial order, but the results are not' : 'no serial order has this outcome'
       const clause = `${failure.join(' ')}, which no call does in a serial order`
-      return hasRightData ? `${clause}; the data and effects are right` : `no serial order has this outcome, in which ${failure.join(' ')}`
+      return hasSerialData ? `${clause}; the data and effects are those of a serial order` : `no serial order has this outcome, in which ${failure.join(' ')}`
     })
     .exhaustive()
   const outcomes = problem.kind === 'stuck' ? [] : formatOutcomes(report)
@@ -170,7 +170,7 @@ function summarizeRace(report: RaceReport): RaceSummary {
     ...(cause?.remedy === undefined ? [] : [cause.remedy]),
     ...specific,
     // A check that accepted a server's error would only hide it.
-    ...(problem.kind !== 'outcome' || failures.size > 0 || problem.reversed !== undefined || (problem.hasRightData && specific.length > 0)
+    ...(problem.kind !== 'outcome' || failures.size > 0 || problem.reversed !== undefined || (problem.hasSerialData && specific.length > 0)
       ? []
       : outcomes.some((line) => /[:,] effect /.test(line))
         ? ['If an effect may be repeated, give it an idempotency key, or match it with the option harmless.']
@@ -181,7 +181,7 @@ function summarizeRace(report: RaceReport): RaceSummary {
   ]
   const fault = report.fault === undefined ? '' : `${faultPhrases[report.fault]}, `
   const deadlock = victim === undefined ? '' : `a database deadlock aborts ${victim}, and `
-  const hasOnlyWrongResults = problem.hasRightData === true && failures.size === 0
+  const hasOnlyWrongResults = problem.hasSerialData === true && failures.size === 0
   return {
     cause: cause && hasOnlyWrongResults ? { ...cause, sentence: `only the results differ: ${cause.sentence}` } : cause,
     headline: fault + deadlock + headline,

@@ -28,6 +28,8 @@ export interface SerialReference {
   readonly order: readonly string[]
   /** Whether a key expires between the calls. */
   readonly hasExpiry: boolean
+  /** Whether a timeout that a call has left behind fires before the next call. */
+  readonly hasLeftover?: boolean
   readonly patterns: readonly RaceOutcomePattern[]
 }
 
@@ -38,13 +40,14 @@ export interface ComparedExecution extends Omit<RaceExecution, 'run' | 'replay'>
     readonly calls: readonly Pick<RunCall, 'name' | 'outcome'>[]
     readonly fault: { readonly kind: RaceFaultKind; readonly call: Pick<RunCall, 'name'> } | undefined
     readonly hasExpiredKey: boolean
+    readonly backgroundWork?: { readonly hasEarlyLeftover: boolean }
     readonly serverErrors: readonly string[]
   }
 }
 
 /** The way in which a run departs from the serial orders. */
 export type SerialViolation = {
-  /** Whether only results differ, while the data is right. */
+  /** Whether only results differ, while the data is that of a serial order. */
   readonly isMinor?: boolean
 } & (
   | { readonly kind: 'stuck'; readonly calls: readonly string[] }
@@ -81,7 +84,8 @@ export function compareExecution(execution: ComparedExecution, serial: readonly 
 
   const omittable = listOmittable(execution, rules)
   // An expiry counts only if the run has one too. Otherwise a lost update of a counter would pass for the expiry of its key.
-  const patterns = selectPatterns(serial, rules.calls, run.hasExpiredKey, omittable)
+  const eligible = serial.filter(({ hasLeftover }) => !hasLeftover || run.backgroundWork?.hasEarlyLeftover)
+  const patterns = selectPatterns(eligible, rules.calls, run.hasExpiredKey, omittable)
   const mayDiffer = createResultExcuse(execution, omittable, rules)
   const hasResult = (name: string, pattern: RaceOutcomePattern): boolean => pattern.hasResult(outcome.results[name] ?? null, outcome.clock)
   const matches = (pattern: RaceOutcomePattern, ignores: (name: string) => boolean): boolean => {

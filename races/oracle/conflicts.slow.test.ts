@@ -98,7 +98,7 @@ describe('the option results', () => {
         return store.count
       })
     const error = await raceOf(checkRaces(readBack(true)))
-    expect(error.message).toMatch(/^Race: .*the data and effects are right/s)
+    expect(error.message).toMatch(/^Race: .*the data and effects are those of a serial order/s)
     expect((await checkRaces({ ...readBack(true), ...readSuggestion(error) })).exhausted).toBe(true)
     expect((await raceOf(checkRaces({ ...readBack(false), ...readSuggestion(error) }))).message).toContain('observed = 1')
   })

@@ -24,6 +24,8 @@ interface Case {
 
 const taken = { error: 'taken' }
 const busy = { error: 'busy' }
+const read = { call: 'b', request: { reads: ['t'], writes: [] } }
+const write = { call: 'b', request: { reads: [], writes: ['t'] } }
 const major: SerialViolation = { kind: 'outcome', isMinor: false }
 const threw: SerialViolation = { kind: 'threw', call: 'b', cause: busy, isMinor: true }
 const [ignore, markA, markB] = ['ignore: true', 'result of a means', 'result of b means']
@@ -38,7 +40,8 @@ const patterns = [
   .map((outcome) => new RaceOutcomePattern(outcome, [outcome]))
 
 it.each<[string, Case, boolean, string[]]>([
-  ['a result that may be ignored', { results: { a: 'done', b: 2 }, passesWith: 'ignore' }, true, [ignore]],
+  ['a result that is read back', { results: { a: 'done', b: 2 }, log: [write, read], passesWith: 'ignore' }, true, [ignore]],
+  ['a result that is read before the write', { results: { a: 'done', b: 2 }, log: [read, write], passesWith: 'ignore' }, true, []],
   [
     'a result that follows a refused request, which must not be ignored',
     { results: { a: 'done', b: 2 }, log: [{ call: 'b', text: 'POST /token', status: 400 }], passesWith: 'ignore' },
@@ -92,7 +95,7 @@ it.each<[string, Case, boolean, string[]]>([
     false,
     [],
   ],
-])('diagnoses %s', async (_, given, hasRightData, remedies) => {
+])('diagnoses %s', async (_, given, hasSerialData, remedies) => {
   const { results, violation = { kind: 'outcome', isMinor: true }, conflicts = [], hasCheck = false, retries = true, passesWith } = given
   const calls = Object.entries(results).map(([name, value]) => ({ name, outcome: { value } }))
   const run = { calls, log: given.log ?? [], fault: given.hasCrashed ? { kind: 'crash', call: calls[0] } : undefined }
@@ -100,9 +103,9 @@ it.each<[string, Case, boolean, string[]]>([
     options: {} as AnyRaceOptions,
     rules: { calls: ['a', 'b'], hasCheck, retries, ignoresResults: false },
     patterns,
-    serialSteps: [],
+    serialOutcomes: [],
     passesIgnoringResults: () => passesWith === 'ignore',
     passesWithConflicts: async (names) => String(names) === passesWith,
   })
-  expect({ hasRightData: false, ...diagnosis }).toEqual({ hasRightData, remedies: remedies.map((part) => expect.stringContaining(part)) })
+  expect({ hasSerialData: false, ...diagnosis }).toEqual({ hasSerialData, remedies: remedies.map((part) => expect.stringContaining(part)) })
 })

@@ -9,10 +9,11 @@ import { createLateUnlockGap } from './late-unlock.ts'
 import type { RaceOutcomePattern } from './outcome-pattern.ts'
 import { hasStatus, isDefect, isRejection, listStatuses } from './refusal.ts'
 import { explainRetries, suggestConflict, suggestIgnoringResults } from './remedies.ts'
+import type { SerialOutcome } from './serial-orders.ts'
 
 export interface Diagnosis {
-  /** Whether the data and effects are known to be right, also for the calls that were refused. */
-  readonly hasRightData?: boolean
+  /** Whether the data and effects are those of a serial order, also for the calls that were refused. */
+  readonly hasSerialData?: boolean
   /** Sentences that name the cause, or the option that accepts the outcome. */
   readonly remedies?: readonly string[]
 }
@@ -23,8 +24,8 @@ export interface DiagnosisContext {
   readonly rules: ComparisonRules
   /** The outcomes of the serial orders that have all calls. */
   readonly patterns: readonly RaceOutcomePattern[]
-  /** The steps of the serial orders. */
-  readonly serialSteps: readonly RaceLogEntry[]
+  /** The latest runs of those orders in which no key expires. */
+  readonly serialOutcomes: readonly SerialOutcome[]
   /** Returns whether the run would pass with `results: { ignore: true }`. */
   readonly passesIgnoringResults: () => boolean
   /** Returns whether the run would pass if these calls had been refused with a busy reply. It may run further serial orders. */
@@ -40,15 +41,16 @@ export async function diagnose(execution: RaceExecution, violation: SerialViolat
   if (violation.kind === 'stuck') return { remedies }
   if (run.fault !== undefined && rules.retries) remedies.push(...explainRetries(execution, isNew(run.fault.call.name)))
   if (violation.kind === 'check') return { remedies }
-  const hasRightData = violation.isMinor === true && !rules.hasCheck
+  const hasSerialData = violation.isMinor === true && !rules.hasCheck
   // Ignoring the results would hide that a server has turned a request down.
-  const isUsual = (status: number): boolean => context.serialSteps.some((step) => step.status === status)
-  const failed = hasRightData ? run.log.find(({ status = 0 }) => status >= 400 && !isUsual(status)) : undefined
+  const isUsual = (status: number): boolean => context.serialOutcomes.some(({ log }) => log.some((step) => step.status === status))
+  const failed = hasSerialData ? run.log.find(({ status = 0 }) => status >= 400 && !isUsual(status)) : undefined
   if (failed !== undefined && !listStatuses(outcome.results[failed.call]).includes(failed.status as number))
     return {
       remedies: [...remedies, `${failed.call} gets status ${failed.status} for ${failed.text}, which no request does in a serial order.`],
     }
-  if (hasRightData && context.passesIgnoringResults()) return { hasRightData, remedies: [...remedies, suggestIgnoringResults(options)] }
+  if (hasSerialData && context.passesIgnoringResults())
+    return { hasSerialData, remedies: readsBack(execution, context.serialOutcomes) ? [...remedies, suggestIgnoringResults(options)] : remedies }
 
   // SQLite reports a conflict with other codes than its generic one.
   const refused = run.calls.filter(({ name, outcome: result }) => {
@@ -63,12 +65,30 @@ export async function diagnose(execution: RaceExecution, violation: SerialViolat
   })
   const example = refused.find(({ name }) => isNew(name)) ?? refused[0]
   if (example !== undefined && (await context.passesWithConflicts([...conflicts, ...refused.map(({ name }) => name)])))
-    return { hasRightData, remedies: [...remedies, suggestConflict(example.name, example.outcome?.value)] }
+    return { hasSerialData, remedies: [...remedies, suggestConflict(example.name, example.outcome?.value)] }
 
   const unexplained = run.fault === undefined ? conflicts.find(isNew) : undefined
   if (unexplained !== undefined && listOmittable(execution, rules).length === 0)
     remedies.push('Every call is refused, but one must win a conflict.')
   else if (unexplained !== undefined && violation.kind === 'outcome')
     remedies.push(`${unexplained} is refused as a conflict and so must change nothing, but no order without it has this outcome either.`)
-  return { hasRightData: hasRightData && conflicts.length === 0 && example === undefined, remedies }
+  return { hasSerialData: hasSerialData && conflicts.length === 0 && example === undefined, remedies }
+}
+
+/**
+ * Returns whether the results of a run differ because a call has read back a value that another has changed meanwhile. Such a call sees too
+ * much. If several calls have the results that they get only by coming first, as when a limiter admits two, they have seen too little.
+ */
+function readsBack({ run, outcome }: RaceExecution, serial: readonly SerialOutcome[]): boolean {
+  const listOrders = (name: string): (readonly string[])[] =>
+    serial.flatMap(({ order, pattern }) => (pattern.compare(outcome).results.includes(name) ? [] : [order]))
+  const names = serial[0]?.order ?? []
+  const isFirst = (name: string): boolean =>
+    listOrders(name).some((order) => order[0] === name) && !listOrders(name).some((order) => order.at(-1) === name)
+  if (names.filter(isFirst).length > 1) return false
+  const followsOwnWrite = ({ call, request }: RaceLogEntry, at: number): boolean =>
+    request?.writes.length === 0 &&
+    run.log.slice(0, at).some((earlier) => earlier.call === call && earlier.request?.writes.some((name) => request.reads.includes(name)))
+  // The steps do not show a value in memory, but each call then has a result that it gets in some order.
+  return run.log.some(followsOwnWrite) || (names.length > 0 && names.every((name) => listOrders(name).length > 0))
 }

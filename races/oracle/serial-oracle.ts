@@ -187,7 +187,7 @@ export class SerialOracle {
       options: this.#options,
       rules: this.#rules,
       patterns: this.orders.listPatterns(),
-      serialSteps: this.orders.serialOutcomes.flatMap(({ log }) => log),
+      serialOutcomes: this.orders.serialOutcomes,
       passesIgnoringResults: () => this.#compare(execution, { ...this.#rules, ignoresResults: true }) === null,
       passesWithConflicts: async (conflicts) =>
         (await this.#compareWithOmissions({ ...execution, conflicts }, { limitsObserve: true })) === null,
@@ -357,7 +357,7 @@ function hasSameSteps(one: RaceExecution['run'], other: RaceExecution['run']): b
   return String(one.trace.map(({ id }) => id)) === String(other.trace.map(({ id }) => id))
 }
 
-/** Returns whether a run may match a serial order in which keys expire, jobs are postponed or the background polls. */
-function mayBeVariant({ run }: RaceExecution): boolean {
-  return run.hasExpiredKey || run.backgroundWork.hasStartedJob || run.backgroundWork.earlyPolls > 0
+/** Returns whether a run may match a serial order in which keys expire, jobs are postponed, timeouts fire or the background polls. */
+function mayBeVariant({ run: { hasExpiredKey, backgroundWork } }: RaceExecution): boolean {
+  return hasExpiredKey || backgroundWork.hasStartedJob || backgroundWork.hasEarlyLeftover || backgroundWork.earlyPolls > 0
 }

@@ -4,7 +4,9 @@
  * A key that can expire may do so between two calls without any race, so those variants of an order count for a schedule in which a key
  * expires. If `check` rejects one of them, the test evidently assumes that the key lives on, and the search does not let it expire.
  *
- * A background poller may also run between two calls. Those variants are tried only to explain a schedule in which it polls early.
+ * A background poller may also run between two calls. Those variants are tried only to explain a schedule in which it polls early. So are
+ * those in which a timeout that a call has left behind fires before the next call. They count only if it undoes the call, as the end of a
+ * cooldown does. Otherwise it completes the call's work, and a lost update would pass for one of the two serial outcomes.
  *
  * A call that is refused with a busy reply is like an aborted transaction: the orders without it count too. They run only when needed.
  */
@@ -23,7 +25,7 @@ import { describeRefusal, LastingRefusalError } from './lasting-refusals.ts'
 import { errorOf, type RaceOutcome } from './outcome.ts'
 import type { RaceOutcomePattern } from './outcome-pattern.ts'
 import type { SerialPatterns } from './serial-patterns.ts'
-import { extendVariant, type SerialRunner, type SerialVariant } from './serial-runs.ts'
+import { extendVariant, lateTtls, type SerialRunner, type SerialVariant } from './serial-runs.ts'
 
 /** The reasons why some keys never expire early, as clauses. */
 const expiryObstacles = {
@@ -232,7 +234,7 @@ export class SerialOrders {
     let count = 0
     for (const variant of queue) {
       if (variant.ttlMs > 0 && !includesExpiries) continue
-      if (variant.polls === 0 && count++ < maxVariantsPerOrder) queue.push(...(await this.#runVariant(variant)))
+      if (variant.ttlMs >= 0 && count++ < maxVariantsPerOrder) queue.push(...(await this.#runVariant(variant)))
       // A failure of `check` is never compared with further variants, so an expiry that it may reject must not happen.
       else if (this.#rules.hasCheck && variant.ttlMs > 0) this.#limitExpiries(variant.ttlMs, 'tooMany')
       else this.#defer(variant)
@@ -242,14 +244,22 @@ export class SerialOrders {
   /** Learns the outcome of a variant, and returns those that extend it. */
   async #runVariant({ order, answers, ttlMs }: SerialVariant): Promise<SerialVariant[]> {
     if (ttlMs >= this.expiryLimitMs) return []
-    const { execution, ttls } = await this.#runner.run(order, answers)
+    const { execution, ttls, afterTimeouts } = await this.#runner.run(order, answers)
     if (execution.stuck.length > 0 || execution.checkFailure !== null) {
       this.#limitExpiries(ttlMs, execution.stuck.length > 0 ? 'stuck' : 'checkFails')
       return []
     }
-    const hasExpiry = answers.some((answer, at) => answer && (ttls[at] ?? 1) > 0)
-    await this.#serial.learn(order, answers, execution.outcome, hasExpiry)
+    const taken = answers.flatMap((answer, at) => (answer ? (ttls[at] ?? 1) : []))
+    const hasExpiry = taken.some((ttl) => ttl > 0 || ttl === lateTtls.lateExpiry)
+    if (afterTimeouts.every((name) => this.#startsAfresh(name, order, execution.outcome)))
+      await this.#serial.learn(order, answers, execution.outcome, { hasExpiry, hasLeftover: afterTimeouts.length > 0 })
     return extendVariant(order, answers, ttls)
+  }
+
+  /** Returns whether a call has the result that it gets as the first one, and not the one that it usually gets in this order. */
+  #startsAfresh(name: string, order: readonly string[], outcome: RaceOutcome): boolean {
+    const alike = this.serialOutcomes.filter(({ pattern }) => !pattern.compare(outcome).results.includes(name))
+    return alike.some((one) => one.order[0] === name) && !alike.some((one) => String(one.order) === String(order))
   }
 
   #defer(variant: SerialVariant): void {

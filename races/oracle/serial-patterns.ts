@@ -30,6 +30,8 @@ interface SerialSamples extends SerialReference {
   patterns: readonly RaceOutcomePattern[]
 }
 
+type SerialEvents = Pick<SerialReference, 'hasExpiry' | 'hasLeftover'>
+
 /**
  * The repetitions of a serial order in one round, after which its varying fields are sought. Two runs may differ by chance, for example if
  * a rate limiter's window ends between them.
@@ -138,15 +140,15 @@ export class SerialPatterns {
    * Repeats a serial run to find its generated values, and rebuilds the patterns of its order from all runs so far.
    * @throws ElapsedTimeError if the runs differ in more than varying fields while time moves, and UserError if they do while it stands still
    */
-  async learn(order: readonly string[], answers: readonly boolean[], outcome: RaceOutcome, hasExpiry = false): Promise<void> {
-    const create = (): SerialSamples => ({ order, answers, isPlain: answers.length === 0, hasExpiry, outcomes: [], varied: [], patterns: [] })
+  async learn(order: readonly string[], answers: readonly boolean[], outcome: RaceOutcome, events: SerialEvents = { hasExpiry: false }): Promise<void> {
+    const create = (): SerialSamples => ({ order, answers, isPlain: answers.length === 0, ...events, outcomes: [], varied: [], patterns: [] })
     const samples = getOrMake(this.#samples, JSON.stringify([order, answers]), create)
     const { hasCheck } = this.#rules
     const hasData = !hasCheck || hasState(outcome)
     const isCompared = hasData || Object.values(outcome.results).some((result) => errorOf(result) !== undefined)
     if (isCompared && !this.#executor.tracksIds) {
       this.#executor.tracksIds = true
-      return this.learn(order, answers, (await this.#runner.run(order, answers)).execution.outcome, hasExpiry)
+      return this.learn(order, answers, (await this.#runner.run(order, answers)).execution.outcome, events)
     }
     samples.outcomes.push(outcome)
     this.#outcomes.push(outcome)

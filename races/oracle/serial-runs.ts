@@ -1,8 +1,8 @@
 /**
  * Runs the calls one after another, in a given order.
  *
- * A *variant* of a serial order is a run in which keys expire, jobs are postponed or the background polls between the calls. Its *answers*
- * say yes or no to each such opportunity.
+ * A *variant* of a serial order is a run in which keys expire, jobs are postponed, timeouts fire or the background polls between the calls.
+ * Its *answers* say yes or no to each such opportunity.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { ExecutionSettings, RaceExecution, RaceExecutor } from '../executor.ts'
@@ -16,10 +16,12 @@ import { SerialSuccesses } from './lasting-refusals.ts'
 interface SerialRun {
   readonly execution: RaceExecution
   /**
-   * The times to live of the keys that could have expired between calls, 0 for each job that could have started later, and `pollTtl` for
-   * each point at which the background could have polled.
+   * The times to live of the keys that could have expired between calls, 0 for each job that could have started later, and an element
+   * of `lateTtls` for each other opportunity.
    */
   readonly ttls: readonly number[]
+  /** The calls that have started directly after a timeout that another had left behind. */
+  readonly afterTimeouts: readonly string[]
 }
 
 /** A serial order in which keys expire between the calls, jobs are postponed, or the background polls. */
@@ -33,8 +35,8 @@ export interface SerialVariant {
   readonly polls: number
 }
 
-/** The element of `SerialRun.ttls` that stands for a poll. */
-const pollTtl = -1
+/** The elements of `SerialRun.ttls` whose variants run only to explain a schedule, by the kind of their question. */
+export const lateTtls = { poll: -1, lateExpiry: -2, leftover: -3 } as const
 
 /** The serial runs of one search. */
 export class SerialRunner {
@@ -93,6 +95,8 @@ export class SerialRunner {
     const ask = (ttlMs: number): boolean => answers[ttls.push(ttlMs) - 1] === true
     const sleeps = getOrMake(this.#sleeps, JSON.stringify([order, answers, settings.repeated, settings.timeScale]), () => new CallSleeps())
     let startedCall = -1
+    let hasTimeoutFired = false
+    const afterTimeouts: string[] = []
     const strategy: SchedulingStrategy = {
       choose: (steps) => {
         const sleep = sleeps.findSleep(steps, startedCall)
@@ -100,11 +104,18 @@ export class SerialRunner {
         const hasAlternative = (job: number): boolean => steps.some(({ kind, startsJob }, i) => kind === 'start' || (startsJob && i > job))
         const job = steps.findIndex(({ startsJob }, i) => startsJob && !(hasAlternative(i) && ask(0)))
         const index = job < 0 ? chooseSerially(steps, positions) : job
-        if (steps[index]?.kind === 'start') startedCall = steps[index].call
+        if (steps[index]?.kind !== 'start') return index
+        startedCall = steps[index].call
+        if (hasTimeoutFired) afterTimeouts.push(this.#calls[startedCall] as string)
+        hasTimeoutFired = false
         return index
       },
-      decide: (question) =>
-        question.kind === 'poll' ? ask(pollTtl) : question.kind !== 'fault' && !question.isWithinCall && ask(question.ttlMs),
+      decide: (question) => {
+        if ('ttlMs' in question) return !question.isWithinCall && ask(question.ttlMs)
+        const answer = question.kind !== 'fault' && ask(lateTtls[question.kind])
+        hasTimeoutFired ||= answer && question.kind === 'leftover'
+        return answer
+      },
     }
     const omitted = this.#calls.filter((name) => !order.includes(name))
     const execution = await this.#executor.execute(strategy, { ...settings, isSerial: true, omitted })
@@ -115,13 +126,13 @@ export class SerialRunner {
       for (const name of overlappedCalls) this.#findings.addOverlap(name, 'another call')
     }
     const results = Object.fromEntries(Object.entries(execution.outcome.results).filter(([name]) => !omitted.includes(name)))
-    return { execution: { ...execution, outcome: dropPayloads({ ...execution.outcome, results }, this.#counted) }, ttls }
+    return { execution: { ...execution, outcome: dropPayloads({ ...execution.outcome, results }, this.#counted) }, ttls, afterTimeouts }
   }
 }
 
 /** Returns the variants that have these answers and say yes to one later opportunity among `ttls`. */
 export function extendVariant(order: readonly string[], answers: readonly boolean[], ttls: readonly number[]): SerialVariant[] {
-  const polls = answers.filter((answer, at) => answer && ttls[at] === pollTtl).length
+  const polls = answers.filter((answer, at) => answer && ttls[at] === lateTtls.poll).length
   return ttls.flatMap((ttlMs, at) =>
     at < answers.length
       ? []
@@ -130,7 +141,7 @@ export function extendVariant(order: readonly string[], answers: readonly boolea
             order,
             answers: [...answers, ...Array(at - answers.length).fill(false), true],
             ttlMs,
-            polls: polls + Number(ttlMs === pollTtl),
+            polls: polls + Number(ttlMs === lateTtls.poll),
           },
         ],
   )

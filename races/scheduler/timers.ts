@@ -98,6 +98,8 @@ class RaceTimer extends VirtualTimer {
       repeats: this.#repeats,
       footprint: () => everything,
       fire: () => {
+        const isLeftover = !this.#isOptional && this.#call.outcome !== undefined
+        run.backgroundWork.hasEarlyLeftover ||= isLeftover && run.calls.some(({ outcome }) => outcome === undefined)
         run.record(this.#call, `timer of ${delayMs} ms fires, at ${run.nowMs} ms`, this.#location, { kind: 'timer', delayMs })
         fire()
       },

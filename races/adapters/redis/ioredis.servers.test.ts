@@ -115,6 +115,30 @@ describe.skipIf(redisSkipNote !== '')(`races in ioredis${redisSkipNote}`, () => 
     expect(await checkRaces({ ...options, maxPause: 0 })).toMatchObject({ exhausted: true })
   })
 
+  describe.each([
+    ['its keys', undefined],
+    ['observe', () => redis.mget('n', 'session')],
+  ])('a handler behind a session that each call renews, compared by %s', (_, observe) => {
+    function search(count: () => Promise<unknown>) {
+      async function visit(): Promise<unknown> {
+        if ((await redis.get('session')) === null) return 401
+        await count()
+        await redis.expire('session', 86_400)
+        return 200
+      }
+      const setup = () => flush().then(() => redis.setex('session', 86_400, 'ann'))
+      return checkRaces({ setup, calls: { phone: visit, laptop: visit }, ...(observe && { observe }) })
+    }
+
+    it('passes if it is atomic, although the session can expire before its renewal', async () => {
+      expect((await search(() => redis.incr('n'))).gaps).toEqual([])
+    })
+
+    it('is a race if it loses an update', async () => {
+      await raceOf(search(() => increment(redis)))
+    })
+  })
+
   it('passes a lease that is compared with the clock, unless it outlasts its key', async () => {
     const search = (leaseMs: number) => {
       async function lead(leases: number[]): Promise<void> {

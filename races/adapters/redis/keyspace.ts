@@ -29,6 +29,8 @@ export interface TrackedKey {
   readonly users: Set<RunCall>
   /** The last time to live that the run gave the key. The server knows whether the key still has it. */
   ttl?: { readonly ms: number; readonly isFromSetup: boolean }
+  /** Whether `setup` has given the key a time to live, even if a call has renewed that since. */
+  isOld?: boolean
   /** Whether `setup` or a call of this run has written the key's value. */
   isWritten?: boolean
   /** The value before a call could first change it. */
@@ -142,6 +144,7 @@ export class RunKeyspace {
       if (ttlMs === 0) continue
       this.#deadlines.add(sentMs + ttlMs)
       key.ttl = { ms: ttlMs, isFromSetup }
+      key.isOld ||= isFromSetup
       key.hasExpired = false
     }
   }
@@ -191,6 +194,11 @@ export class RunKeyspace {
       return null
     }
     if (!this.canExpireEarly(key)) {
+      // A schedule can expire the key just before its renewal, after the renewing call has used it.
+      if (key.isOld && !isWithinCall && this.run.settings.isSerial && this.run.decide({ kind: 'lateExpiry' })) {
+        await this.#advancePast(deadlineMs, key)
+        return `${formatKey(key)} expires`
+      }
       const limit = formatTtl(this.#maxPauseMs)
       this.run.addNote(`Keys to which a call gave more than ${limit} to live never expired early; raise maxPause to try that.`)
       return null
@@ -200,9 +208,18 @@ export class RunKeyspace {
     // Overlapping calls can all read the clock before the expiry, for example to name a window. The serial runs must cover that too.
     const hasLaterCall = this.run.hasPendingSteps(({ kind }) => kind === 'start')
     this.#keepsClock ??= this.run.settings.isSerial === true && this.#isCompared && hasLaterCall && this.run.decide(question)
-    if (this.#keepsClock || this.run.settings.timeScale === 0) await this.#expire(key)
-    else await this.#advancePast(deadlineMs)
+    if (this.#keepsClock) await this.#expire(key)
+    else await this.#advancePast(deadlineMs, key)
     return `${formatKey(key)} expires early (its time to live is ${formatTtl(key.ttl.ms)})`
+  }
+
+  /** Lets the strategy of a serial run expire keys after the last call, as a schedule can during it. A snapshot leaves such keys out anyway. */
+  async offerFinalExpiries(): Promise<void> {
+    if (!this.run.settings.isSerial || this.#isCompared || this.#maxPauseMs === 0) return
+    for (const key of this.#listKeys()) {
+      const mayExpire = key.users.size > 0 && key.isWritten && (key.isOld || this.canExpireEarly(key))
+      if (mayExpire && (await this.#readDeadline(key)) !== null && this.run.decide({ kind: 'lateExpiry' })) await this.#expire(key)
+    }
   }
 
   /**
@@ -282,10 +299,11 @@ export class RunKeyspace {
    * Advances the clock to the first millisecond at which Redis would treat a key with this deadline as expired, and expires all keys that
    * are then due. A leap beyond `maxPause` stands for the age of the keys from `setup`, so the keys of the calls keep their time to live.
    */
-  async #advancePast(deadlineMs: number): Promise<void> {
+  async #advancePast(deadlineMs: number, expiring: TrackedKey): Promise<void> {
+    if (this.run.settings.timeScale === 0) return this.#expire(expiring)
     const leapMs = deadlineMs + 1 - this.nowMs
-    const youngKeys =
-      leapMs > this.#maxPauseMs + 1 ? this.#listKeys().filter(({ ttl, isWritten }) => isWritten && ttl?.isFromSetup === false) : []
+    const isYoung = (key: TrackedKey): boolean => key !== expiring && key.isWritten === true && key.ttl?.isFromSetup === false
+    const youngKeys = leapMs > this.#maxPauseMs + 1 ? this.#listKeys().filter(isYoung) : []
     for (const key of youngKeys) {
       const dueMs = await this.#readDeadline(key)
       if (dueMs !== null && !this.run.isFenced) await this.#park(key, dueMs + leapMs)

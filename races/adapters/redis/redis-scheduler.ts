@@ -122,6 +122,7 @@ export class RedisScheduler implements AdapterSession {
     for (const connection of connections) await connection.reset()
     if (run.phase === 'finished') for (const jobs of this.#queues.listUnfinished()) run.addUncontrolled(jobs)
     await this.#keyspaceOf(run).expireDueKeys()
+    if (run.phase === 'finished') await this.#keyspaceOf(run).offerFinalExpiries()
   }
 
   async snapshot(run: Run): Promise<Record<string, unknown>> {
