@@ -97,7 +97,9 @@ describe('the report of serial data with wrong results', () => {
     }
     const next = ({ add, get }: ReturnType<typeof setup>) => add().then(get)
     const { message } = await raceOf(checkRaces({ setup, calls: { ann: next, bob: next }, observe: ({ n }) => n }))
-    expect(message).toMatch(/^Race: (only the results differ:|the data and effects are those of a serial order).*results: \{ ignore: true \}\n\n {3}1 /s)
+    expect(message).toMatch(
+      /^Race: (only the results differ:|the data and effects are those of a serial order).*results: \{ ignore: true \}\n\n {3}1 /s,
+    )
   })
 
   it('neither calls the data right nor advises ignoring results if a limiter admits two calls', async () => {

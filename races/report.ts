@@ -156,9 +156,13 @@ function summarizeRace(report: RaceReport): RaceSummary {
       if (reversed !== undefined) return `only a serial order that contradicts real time has this outcome: ${describePrecedences(reversed)}`
       const [failure] = failures
       if (failure === undefined)
-        return hasSerialData ? 'the data and effects are those of a serial order, but the results are not' : 'no serial order has this outcome'
+        return hasSerialData
+          ? 'the data and effects are those of a serial order, but the results are not'
+          : 'no serial order has this outcome'
       const clause = `${failure.join(' ')}, which no call does in a serial order`
-      return hasSerialData ? `${clause}; the data and effects are those of a serial order` : `no serial order has this outcome, in which ${failure.join(' ')}`
+      return hasSerialData
+        ? `${clause}; the data and effects are those of a serial order`
+        : `no serial order has this outcome, in which ${failure.join(' ')}`
     })
     .exhaustive()
   const outcomes = problem.kind === 'stuck' ? [] : formatOutcomes(report)

@@ -11,16 +11,9 @@ import type { TimerResource } from '../../runtime/real-io.ts'
 import { isForwardingTimer } from '../../runtime/timers.ts'
 import { findCreator } from '../scheduler/call-sites.ts'
 import { currentCall } from '../scheduler/context.ts'
+import { hasRole } from '../scheduler/libraries.ts'
 import type { Run } from '../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from './adapter.ts'
-import { databaseClients } from './wire/socket-layer.ts'
-
-/**
- * Matches the library files, besides `databaseClients`, whose timeouts are postponed while a run is busy. The delays after which ioredis
- * reconnects are left out, because a run may be waiting for a command that needs the new connection.
- */
-const timeoutFiles =
-  /node_modules[\\/]((pg|pg-pool|mysql2|knex|tarn|generic-pool|sequelize-pool)[\\/]|ioredis[\\/]built[\\/](Redis|Command)\.js$)/
 
 /**
  * The longest timer with which a client library merely defers work. A longer timer is assumed to be a timeout, a heartbeat or the delay
@@ -41,7 +34,7 @@ export function adaptClientTimers({ patches }: AdapterEnvironment): AdapterSessi
     if (type !== 'Timeout' || timer._repeat) return
     if ((timer._idleTimeout ?? 0) <= maxDeferralMs) {
       const run = currentCall()?.run
-      if (run !== undefined && listCallerFiles(init, 8).some((file) => databaseClients.test(file)))
+      if (run !== undefined && listCallerFiles(init, 8).some((file) => hasRole(file, 'wireClient')))
         run.io.holdWhile(() => !timer._destroyed, 'a timer of a database client')
     } else if (guarded.has(timer._onTimeout)) timeouts.add(timer)
     else if (isClientTimer(listCallerFiles(init, 16))) guard(timer)
@@ -80,5 +73,5 @@ export function adaptClientTimers({ patches }: AdapterEnvironment): AdapterSessi
 /** Returns whether a client is starting a timer. Our own timers may have a client on their stack too, but bypass the patched functions. */
 function isClientTimer(callerFiles: readonly string[]): boolean {
   const creator = (isForwardingTimer() ? findCreator(callerFiles) : callerFiles.find((file) => !file.startsWith('node:'))) ?? ''
-  return databaseClients.test(creator) || timeoutFiles.test(creator)
+  return hasRole(creator, 'timeouts')
 }

@@ -6,14 +6,16 @@
  * those of other calls, since single operations can be queued in any order. If whole transactions wait for the only connection of a pool,
  * they never overlap at all.
  */
+
 import v8 from 'node:v8'
 import { createGap, type Gap } from '../../core/gaps.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { listCallerFiles } from '../../runtime/caller-files.ts'
 import { probeHost } from '../../runtime/host.ts'
-import { findCreator, isInfrastructure } from '../scheduler/call-sites.ts'
+import { findCreator } from '../scheduler/call-sites.ts'
 import { rawContext } from '../scheduler/context.ts'
 import { conflicts } from '../scheduler/footprint.ts'
+import { hasRole } from '../scheduler/libraries.ts'
 import type { Run, RunCall } from '../scheduler/run.ts'
 import type { StepChoice } from '../scheduler/types.ts'
 
@@ -54,7 +56,7 @@ class ClientWaits {
     const init = (promise: Promise<unknown>): void => {
       const call = rawContext()?.call
       if (call?.run !== run || call.index < 0 || usesByRun.get(run)?.some(({ step }) => step.call === call.index)) return
-      if (isInfrastructure(findCreator(listCallerFiles(init, 6)) ?? '')) this.#pending.set(promise, call)
+      if (hasRole(findCreator(listCallerFiles(init, 6)), 'realTimers')) this.#pending.set(promise, call)
     }
     const settled = (promise: Promise<unknown>): unknown => this.#pending.delete(promise)
     this.stop = probeHost().hasAsyncHooks ? (v8.promiseHooks.createHook({ init, settled }) as () => void) : () => {}

@@ -82,7 +82,11 @@ export class SequentialRun {
     do {
       const previous = format(outcomes.at(-1) as RaceOutcome)
       if (awaitsSecond && this.execution.steps.run.callClock.hasDatabase && containsWholeSeconds(previous)) await waitUntilNext(1000)
-      const { outcome } = await executor.runOrder(this.order, { repetition: outcomes.length, avoidedIds: listIntegers(previous), timeScale })
+      const { outcome } = await executor.runOrder(this.order, {
+        repetition: outcomes.length,
+        avoidedIds: listIntegers(previous),
+        timeScale,
+      })
       if (outcomes.length === 1 && format(outcome) === previous) return
       outcomes.push(outcome)
       this.#pattern = undefined

@@ -50,7 +50,10 @@ export async function diagnose(execution: RaceExecution, violation: SerialViolat
       remedies: [...remedies, `${failed.call} gets status ${failed.status} for ${failed.text}, which no request does in a serial order.`],
     }
   if (hasSerialData && context.passesIgnoringResults())
-    return { hasSerialData, remedies: readsBack(execution, context.serialOutcomes) ? [...remedies, suggestIgnoringResults(options)] : remedies }
+    return {
+      hasSerialData,
+      remedies: readsBack(execution, context.serialOutcomes) ? [...remedies, suggestIgnoringResults(options)] : remedies,
+    }
 
   // SQLite reports a conflict with other codes than its generic one.
   const refused = run.calls.filter(({ name, outcome: result }) => {

@@ -115,7 +115,16 @@ describe('a pattern of one value', () => {
       [table({ t: a, r: table(b) }, { t: b, r: table(a) })],
     ],
     ['noise', ['9ms'], ['8ms'], [['120ms']], [['120']]],
-    ['a number that is named like a duration', { ttl: 5, elapsed: 5 }, { ttl: 6, elapsed: 6 }, [], [{ ttl: 7, elapsed: 6 }, { ttl: 6, elapsed: 7 }]],
+    [
+      'a number that is named like a duration',
+      { ttl: 5, elapsed: 5 },
+      { ttl: 6, elapsed: 6 },
+      [],
+      [
+        { ttl: 7, elapsed: 6 },
+        { ttl: 6, elapsed: 7 },
+      ],
+    ],
     ['a text in the field of a duration', { time: `t ${a}` }, { time: `t ${b}` }, [{ time: `t ${c}` }], [{ time: 7 }]],
     [
       'a clock reading in the field of a duration',
@@ -139,7 +148,12 @@ describe('a pattern of one value', () => {
     const create = (observed: Json): RaceOutcome => withClock(observed, { firstMs: nowMs, lastMs: nowMs })
     const serial = create([5, nowMs])
     const pattern = new RaceOutcomePattern(serial, [serial], new VaryingFields(new Set(['observed'])))
-    const candidates = [[70.5, nowMs], ['70', nowMs], [null, nowMs], [5, nowMs + 9]]
+    const candidates = [
+      [70.5, nowMs],
+      ['70', nowMs],
+      [null, nowMs],
+      [5, nowMs + 9],
+    ]
     expect(candidates.map((one) => pattern.matches(create(one)))).toEqual([true, false, false, false])
   })
 

@@ -80,7 +80,10 @@ export async function captureOutcome(
     name,
     outcome?.isError ? copyError(outcome.value) : state && copier.copyNamed(outcome?.value, `the result of ${name}`),
   ])
-  const stored = Object.entries(state ?? {}).map(([name, value]) => [name, copier.copyNamed(value, name === 'observed' ? 'the result of observe' : name)])
+  const stored = Object.entries(state ?? {}).map(([name, value]) => [
+    name,
+    copier.copyNamed(value, name === 'observed' ? 'the result of observe' : name),
+  ])
   await Promise.all(copier.bodyReads)
   const { driftMs, ticks, mockOffsetMs, mockedMs } = run.callClock
   const lastMs = run.clock?.dateMs ?? realDateNow() + (mockOffsetMs ?? 0)
@@ -176,7 +179,9 @@ class ValueCopier {
     if (++this.#objects > maxObjects)
       throw badOption('checkRaces: the outcome is too large to compare; return plain data from the calls, or give check or observe')
     if (this.#ancestors.size === maxDepth)
-      throw badOption(`checkRaces: ${this.#subject} is nested more than ${maxDepth} levels deep; flatten it, as by listing its elements in an array`)
+      throw badOption(
+        `checkRaces: ${this.#subject} is nested more than ${maxDepth} levels deep; flatten it, as by listing its elements in an array`,
+      )
     this.#ancestors.add(value)
     const copy = this.#copyObject(value)
     this.#ancestors.delete(value)

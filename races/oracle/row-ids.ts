@@ -54,9 +54,7 @@ export function compileRowId(
   if (!ownClock.newRows?.size || (place.part === 'state' && !/^\d+$/.test(String(value)))) return plain
   const tables = [...ownClock.newRows.keys()].filter((table) => findRow(value, table, ownClock) !== undefined)
   const isNamedLikeId =
-    place.part === 'results'
-      ? isIdField(place.field) || otherIdField.test(place.field)
-      : tables.some((table) => isNamedAfter(place, table))
+    place.part === 'results' ? isIdField(place.field) || otherIdField.test(place.field) : tables.some((table) => isNamedAfter(place, table))
   if (tables.length === 0) return plain
   const form = formOf(value)
   const known = getOrMake(knownLinks, place, () => new Map<string, TableLink[]>())

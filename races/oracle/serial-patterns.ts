@@ -7,8 +7,8 @@ import type { RaceExecution, RaceExecutor } from '../executor.ts'
 import { findResultTies, type ResultTies } from './changed-numbers.ts'
 import { type ComparisonRules, hasState, type SerialReference } from './comparison.ts'
 import { dropPayloads, isEffectName } from './effects.ts'
-import type { OracleFindings } from './findings.ts'
 import type { ScaledRerun } from './elapsed-time.ts'
+import type { OracleFindings } from './findings.ts'
 import { type FixtureScope, selectFixtures } from './fixtures.ts'
 import { formatDifference } from './format-outcome.ts'
 import { elementsOf, errorOf, isTableName, type RaceOutcome } from './outcome.ts'
@@ -140,8 +140,21 @@ export class SerialPatterns {
    * Repeats a serial run to find its generated values, and rebuilds the patterns of its order from all runs so far.
    * @throws ElapsedTimeError if the runs differ in more than varying fields while time moves, and UserError if they do while it stands still
    */
-  async learn(order: readonly string[], answers: readonly boolean[], outcome: RaceOutcome, events: SerialEvents = { hasExpiry: false }): Promise<void> {
-    const create = (): SerialSamples => ({ order, answers, isPlain: answers.length === 0, ...events, outcomes: [], varied: [], patterns: [] })
+  async learn(
+    order: readonly string[],
+    answers: readonly boolean[],
+    outcome: RaceOutcome,
+    events: SerialEvents = { hasExpiry: false },
+  ): Promise<void> {
+    const create = (): SerialSamples => ({
+      order,
+      answers,
+      isPlain: answers.length === 0,
+      ...events,
+      outcomes: [],
+      varied: [],
+      patterns: [],
+    })
     const samples = getOrMake(this.#samples, JSON.stringify([order, answers]), create)
     const { hasCheck } = this.#rules
     const hasData = !hasCheck || hasState(outcome)

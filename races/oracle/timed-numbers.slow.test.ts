@@ -84,7 +84,11 @@ describe.each(['value', 'elapsedMs'])('a field named %s', (field) => {
   })
 
   it.each([500, 50_000_000])('is a gap if the calls change a random number below %d', async (limit) => {
-    const search = addTwice(true, () => Math.floor(Math.random() * limit), () => 1)
+    const search = addTwice(
+      true,
+      () => Math.floor(Math.random() * limit),
+      () => 1,
+    )
     await expect(search).rejects.toThrow(/a number that varies between serial runs/)
   })
 

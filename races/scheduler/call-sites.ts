@@ -7,24 +7,6 @@ import { locateFrameFolders } from '../../core/package-folders.ts'
 import { probeHost } from '../../runtime/host.ts'
 import { rawContext } from './context.ts'
 
-/** Database clients, pools, queue workers and HTTP stacks. Their timers are not the application's, and outlive a run, so they stay real. */
-const infrastructure =
-  /^node:|node_modules[\\/](pg|pg-pool|tarn|knex|ioredis|bullmq|mysql2|undici|generic-pool|sequelize-pool|@redis|postgres|mariadb|mysql|mongodb|avvio|fastify|light-my-request)[\\/]/
-
-export function isInfrastructure(file: string): boolean {
-  return infrastructure.test(file)
-}
-
-/** Returns whether a file's sleeps are random delays before a retry. The search varies the moment of the retry anyway. */
-export function isRetryBackoff(file: string): boolean {
-  return /node_modules[\\/]mongodb[\\/]lib[\\/]sessions\.js$/.test(file)
-}
-
-/** Returns whether a file computes a hash in JavaScript, in slices between which it yields with `setImmediate`. */
-export function isSlicedComputation(file: string): boolean {
-  return /node_modules[\\/](bcryptjs|bcrypt-ts|scrypt-js)[\\/]/.test(file)
-}
-
 /** The folders whose frames are not the application's. With source maps, the frames of the build point to the sources. */
 const ownFolders = locateFrameFolders('scheduler')
   .map((url) => fileURLToPath(url))

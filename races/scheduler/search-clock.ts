@@ -1,15 +1,10 @@
 /** Places the runs of one search in real time, and decides whether time moves between their steps. */
+
 import { listCallerFiles } from '../../runtime/caller-files.ts'
 import { realDateNow, waitUntilDate } from '../../runtime/real-time.ts'
 import { findCreator } from './call-sites.ts'
 import { type ClockMotion, maxLeadMs, type RaceClock } from './clock.ts'
-
-/**
- * The files of clients, pools and loggers that read the date only to time their own work. Their readings follow the timers alone, because
- * each would otherwise delay the next statement, and make the intervals that they compute depend on the machine's speed.
- */
-const stopwatchFiles =
-  /^node:|node_modules[\\/](undici|tarn|knex|generic-pool|sequelize-pool|mysql2|mariadb|debug|pino|typeorm[\\/]driver|sequelize[\\/]lib[\\/]dialects|pg-boss[\\/]\w+[\\/]worker\.js)([\\/]|$)/
+import { hasRole } from './libraries.ts'
 
 /** The longest run that is kept within one second of the real clock. */
 const maxAlignedMs = 400
@@ -68,7 +63,10 @@ function roundToSecond(dateMs: number): number {
   return dateMs - (dateMs % 1000)
 }
 
-/** Implements `ClockMotion.isStopwatchReading`. */
+/**
+ * Implements `ClockMotion.isStopwatchReading`. The readings of clients, pools and loggers follow the timers alone, because each would
+ * otherwise delay the next statement, and make the intervals that they compute depend on the machine's speed.
+ */
 export function isStopwatchReading(): boolean {
-  return stopwatchFiles.test(findCreator(listCallerFiles(isStopwatchReading, 6)) ?? '')
+  return hasRole(findCreator(listCallerFiles(isStopwatchReading, 6)), 'stopwatch')
 }

@@ -3,17 +3,14 @@
 import { AsyncResource } from 'node:async_hooks'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { realTimers, startRealTimer } from '../../core/timers.ts'
-import { listCallerFiles } from '../../runtime/caller-files.ts'
+import { findPackageName, listCallerFiles } from '../../runtime/caller-files.ts'
 import type { AnyFunction } from '../../runtime/patches.ts'
 import type { TimerResource } from '../../runtime/real-io.ts'
 import { type TimerRequest, type TimerStarter, VirtualTimer } from '../../runtime/timers.ts'
-import { isInfrastructure, isRetryBackoff } from './call-sites.ts'
 import { rawContext, runInContext, runOutside } from './context.ts'
 import { everything } from './footprint.ts'
+import { hasRole } from './libraries.ts'
 import type { Run, RunCall } from './run.ts'
-
-/** The files in which the pools of Knex and Sequelize limit the wait for a connection. */
-const poolTimeoutFiles = /node_modules[\\/](tarn[\\/]\w+[\\/]PendingOperation|sequelize-pool[\\/]lib[\\/]Deferred)\.js$/
 
 /** The callbacks of the background's timeouts that were pending at the end of each run. */
 const finalSleeps = new WeakMap<Run, (() => void)[]>()
@@ -34,11 +31,13 @@ export function findTimerStarter(setter: AnyFunction): TimerStarter | undefined 
   if (call === undefined || (call.run.phase === 'finished' && !wokenRuns.has(call.run))) return undefined
   // A wrapper such as `util.promisify` is a frame of Node, so look past those, but not past its `fetch`.
   const caller = listCallerFiles(setter, 4).find((file) => !file.startsWith('node:') || file.includes('undici')) ?? ''
-  if (!isInfrastructure(caller) || call.run.settings.ownsTimer?.(caller, () => listCallerFiles(setter, 16)))
+  if (!hasRole(caller, 'realTimers') || call.run.settings.ownsTimer?.(caller, () => listCallerFiles(setter, 16)))
     return (request) => new RaceTimer(call, request)
   if (call.run.phase !== 'running') return undefined
-  if (poolTimeoutFiles.test(caller)) return (request) => startPoolTimeout(call.run, request)
-  return isRetryBackoff(caller) ? (request) => new SkippedSleep(request).refresh() : undefined
+  if (hasRole(caller, 'retryBackoff')) return (request) => new SkippedSleep(request).refresh()
+  const library = findPackageName(caller)
+  if (library !== undefined) call.run.addNote(`The timers of ${library} stayed real, so no schedule reordered them.`)
+  return hasRole(caller, 'poolTimeout') ? (request) => startPoolTimeout(call.run, request) : undefined
 }
 
 /**

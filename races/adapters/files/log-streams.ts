@@ -1,4 +1,5 @@
 /** Recognizes the writes of loggers. No call waits for them, so the moment at which they finish cannot cause a race. */
+
 import { WriteStream } from 'node:fs'
 import { devNull } from 'node:os'
 import { basename } from 'node:path'
@@ -6,17 +7,15 @@ import { listCallerFiles } from '../../../runtime/caller-files.ts'
 import type { AnyFunction, Patches } from '../../../runtime/patches.ts'
 import { isApplicationFile } from '../../scheduler/call-sites.ts'
 import { currentContext } from '../../scheduler/context.ts'
+import { hasRole } from '../../scheduler/libraries.ts'
 import { hasLogName } from './changed-files.ts'
 
-/** Matches the source files of Node's file streams, and those of pino. */
-const streamFiles = /^node:internal\/fs\/streams$|node_modules[\\/]sonic-boom[\\/]/
-const loggerFiles = /^node:internal\/console\/|node_modules[\\/](pino|winston|bunyan|morgan|log4js|streamroller|file-stream-rotator)\b/
 /** The number of stack frames to inspect: enough to get past the streams through which a logger pipes its lines. */
 const maxCallerFrames = 24
 
 /** Returns whether the running system call was made by a stream. */
 export function isCalledByStream(): boolean {
-  return listCallerFiles(isCalledByStream, 6).some((file) => streamFiles.test(file))
+  return listCallerFiles(isCalledByStream, 6).some((file) => hasRole(file, 'logStream'))
 }
 
 /** Reports the writes to a stream whose descriptor is not scheduled, if they may be the application's data rather than a log. */
@@ -32,7 +31,7 @@ export function reportDataWrites(patches: Patches, isUnscheduled: (descriptor: u
         const isAwaited = typeof args.at(-1) === 'function' && isApplicationFile(callers[0] ?? '')
         const path = String(this.path ?? 'stream')
         if (isAwaited) run.addUncontrolled('file system calls')
-        else if (!isLogDestination(path) && !callers.some((file) => loggerFiles.test(file)))
+        else if (!isLogDestination(path) && !callers.some((file) => hasRole(file, 'logger')))
           run.addUnseen(`file ${basename(path)}, which was opened before setup`)
         return original.apply(this, args)
       }

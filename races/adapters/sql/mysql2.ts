@@ -4,7 +4,7 @@ import type { EventEmitter } from 'node:events'
 import net from 'node:net'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { parseLosslessJson } from '../../../core/lossless-json.ts'
-import { listCallerFiles } from '../../../runtime/caller-files.ts'
+import { findPackageName, listCallerFiles } from '../../../runtime/caller-files.ts'
 import type { Patches } from '../../../runtime/patches.ts'
 import { runOutside } from '../../scheduler/context.ts'
 import type { RunCall } from '../../scheduler/run.ts'
@@ -68,7 +68,7 @@ export function adaptMysql2({ patches, onModule, cancellation }: AdapterEnvironm
     patches.replace(net, 'connect', (original) => {
       function connect(...args: unknown[]): net.Socket {
         const open = (): net.Socket => Reflect.apply(original, net, args)
-        return listCallerFiles(connect, 4).some((file) => /node_modules[\\/]mysql2[\\/]/.test(file)) ? runOutside(open) : open()
+        return listCallerFiles(connect, 4).some((file) => findPackageName(file) === 'mysql2') ? runOutside(open) : open()
       }
       return connect
     })

@@ -1,9 +1,11 @@
 /** Finds the connections of database clients among all sockets of the process, and hands each to its protocol. */
+
 import { Socket } from 'node:net'
 import { listCallerFiles } from '../../../runtime/caller-files.ts'
 import type { Patches } from '../../../runtime/patches.ts'
 import type { SearchCancellation } from '../../scheduler/cancellation.ts'
 import { currentCall, currentContext } from '../../scheduler/context.ts'
+import { hasRole } from '../../scheduler/libraries.ts'
 import { controlledSockets } from '../../scheduler/real-io.ts'
 import type { Run } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession, RaceAdapter } from '../adapter.ts'
@@ -11,18 +13,6 @@ import { connectsLazily } from '../http/mock-socket.ts'
 import { Openings } from './openings.ts'
 import type { WireAdapter, WireAddress, WireProtocol } from './protocol.ts'
 import { type TapHost, TappedSocket } from './tapped-socket.ts'
-
-/** Clients whose pools also connect outside any call. Others work too, but runs wait only for the connections that calls open. */
-export const databaseClients: RegExp = /node_modules[\\/](postgres|mariadb|mysql|mongodb|@redis)[\\/]/
-
-/** The clients that have adapters of their own. */
-const patchedClients = /node_modules[\\/](pg|mysql2|ioredis)[\\/]/
-
-/**
- * Matches the source files of mocks that intercept sockets. nock 15 and msw 3 relay every connection through a second socket. Only the
- * client's own socket must be tapped.
- */
-const socketMocks = /node_modules[\\/]@mswjs[\\/]interceptors[\\/]/
 
 /** Maps each socket to the address that it was told to connect to. A Unix socket does not reveal that later. */
 const targets = new WeakMap<Socket, WireAddress>()
@@ -75,9 +65,9 @@ class SocketLayer implements AdapterSession, TapHost {
         const proceed = (): Socket => Reflect.apply(original, this, args)
         const callers = listCallerFiles(connect, 6)
         const target = parseTarget(args)
-        if (target === undefined || callers.some((file) => patchedClients.test(file))) return proceed()
+        if (target === undefined || callers.some((file) => hasRole(file, 'patchedClient'))) return proceed()
         targets.set(this, target)
-        const isDatabase = callers.some((file) => databaseClients.test(file))
+        const isDatabase = callers.some((file) => hasRole(file, 'wireClient'))
         const call = currentCall()
         if (call !== undefined)
           return layer.#openings.connect(this, Object.values(target).join(':'), currentContext() ?? { call }, isDatabase, proceed)
@@ -118,13 +108,13 @@ class SocketLayer implements AdapterSession, TapHost {
     const bytes = controlledSockets.has(socket) || !isClient(socket) ? undefined : toBytes()
     if (bytes?.length === 0) return undefined
     const callers = bytes === undefined ? [] : listCallerFiles(write, 3)
-    const isRelay = !connectsLazily(socket) && callers.some((file) => socketMocks.test(file))
+    const isRelay = !connectsLazily(socket) && callers.some((file) => hasRole(file, 'socketMock'))
     if (isRelay) controlledSockets.add(socket)
     const isForeign =
       isRelay ||
       bytes === undefined ||
       /^[A-Z]+ \S+ HTTP\//.test(bytes.toString('latin1', 0, 8192)) ||
-      callers.some((file) => patchedClients.test(file))
+      callers.some((file) => hasRole(file, 'patchedClient'))
     if (isForeign) this.#ignored.add(socket)
     const protocol = isForeign ? undefined : this.#protocols.find((one) => one.recognize(bytes))
     this.#openings.settle(socket, isRelay || protocol !== undefined)
