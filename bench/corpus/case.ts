@@ -19,6 +19,8 @@ export interface CorpusCase {
     | 'fuzz'
     | 'replay'
   readonly variation: string
+  /** The name of the case whose recorded verdict this one must have too. It then has no record of its own. */
+  readonly original?: string
   /** The runtime that must execute the case, if that is not Node. */
   readonly runtime?: 'Bun' | 'Deno'
   /** A suffix for the title of a case that cannot run here. It names the missing package. */

@@ -1,6 +1,7 @@
 /** The corpus of bugs that default options must keep finding. CONTRIBUTING.md says how to add a subject. */
 
 import { protocols } from '../../cluster/testing/protocols.ts'
+import type { RaceProgram } from '../../races/programs/testing/program.ts'
 import { racePrograms } from '../../races/programs/testing/programs.ts'
 import { deepModelNames } from '../deep/names.ts'
 import { provedScopes } from '../deep/proofs.ts'
@@ -10,6 +11,7 @@ import { listOperationsCases } from './operations-cases.ts'
 import { createModelCase, createProofCase, listClusterCases, listReplicaCases, provedProtocols } from './protocol-cases.ts'
 import { listRaceCases } from './race-cases.ts'
 import { raftCases } from './raft-cases.ts'
+import { listRenamedCases } from './renamed-cases.ts'
 import { listReplayCases } from './replay-cases.ts'
 import { listRuntimeCases } from './runtime-cases.ts'
 import { designCases, editedModelCases } from './small-model-cases.ts'
@@ -33,6 +35,9 @@ import { suiteCases } from './suite-cases.ts'
 import { listSystemCases } from './system-cases.ts'
 import { listWorkloadCases } from './workload-cases.ts'
 
+const listProtocolCases = (all: typeof protocols): CorpusCase[] =>
+  Object.entries(all).flatMap(([name, protocol]) => listClusterCases(name, protocol))
+
 const onNode: readonly CorpusCase[] = [
   ...[...locks, ...reportedLocks].flatMap(listLockCases),
   ...[...objects, ...reportedObjects].flatMap(listObjectCases),
@@ -41,7 +46,7 @@ const onNode: readonly CorpusCase[] = [
   ...suiteCases,
   ...systems.flatMap((subject) => listSystemCases(subject)),
   ...workloads.flatMap(listWorkloadCases),
-  ...Object.entries({ ...protocols, ...stores }).flatMap(([name, protocol]) => listClusterCases(name, protocol)),
+  ...listProtocolCases({ ...protocols, ...stores }),
   ...[...replicas, ...searchedWorkers].flatMap(listReplicaCases),
   ...raftCases,
   ...replayed.flatMap(listReplayCases),
@@ -52,4 +57,28 @@ const onNode: readonly CorpusCase[] = [
   ...[...provedScopes, ...provedProtocols].map(createProofCase),
 ]
 
-export const corpus: readonly CorpusCase[] = [...onNode, ...listRuntimeCases(onNode)]
+/** Longer names change what a report leaves out, so any race counts, as in the other variations. */
+const listAnyRaceCases = (program: RaceProgram): CorpusCase[] => listRaceCases({ ...program, symptom: /./ })
+
+/** The subjects that run a published package are left out, since that defines most of their names. */
+const renamed: readonly CorpusCase[] = [
+  listRenamedCases('subjects/locks.ts', { locks }, (copy) => copy.locks.flatMap(listLockCases)),
+  listRenamedCases('subjects/objects.ts', { objects }, (copy) => copy.objects.flatMap(listObjectCases)),
+  listRenamedCases('subjects/reported.ts', { reportedLocks, reportedObjects, reportedPrograms }, (copy) => [
+    ...copy.reportedLocks.flatMap(listLockCases),
+    ...copy.reportedObjects.flatMap(listObjectCases),
+    ...copy.reportedPrograms.flatMap(listAnyRaceCases),
+  ]),
+  listRenamedCases('../../races/programs/testing/programs.ts', { racePrograms }, (copy) => copy.racePrograms.flatMap(listAnyRaceCases)),
+  listRenamedCases('subjects/handlers.ts', { handlers }, (copy) => copy.handlers.flatMap(listAnyRaceCases)),
+  listRenamedCases('subjects/applications.ts', { applications }, (copy) => copy.applications.flatMap(listAnyRaceCases)),
+  listRenamedCases('subjects/services.ts', { servicePrograms, serviceObjects }, (copy) => [
+    ...copy.servicePrograms.flatMap(listAnyRaceCases),
+    ...copy.serviceObjects.flatMap(listOperationsCases),
+  ]),
+  listRenamedCases('subjects/classes.ts', { classes }, (copy) => copy.classes.flatMap(listOperationsCases)),
+  listRenamedCases('../../cluster/testing/protocols.ts', { protocols }, (copy) => listProtocolCases(copy.protocols)),
+  listRenamedCases('subjects/stores.ts', { stores }, (copy) => listProtocolCases(copy.stores)),
+].flat()
+
+export const corpus: readonly CorpusCase[] = [...onNode, ...renamed, ...listRuntimeCases(onNode)]

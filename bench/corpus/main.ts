@@ -23,7 +23,8 @@ const { values } = parseArgs({
   },
 })
 const runtime = ['Bun', 'Deno'].find((name) => name in globalThis)
-const selected = corpus.filter((one) => one.runtime === runtime && new RegExp(values.only).test(nameOf(one)))
+const available = corpus.filter((one) => one.runtime === runtime && !(values.recorded && one.original !== undefined))
+const selected = available.filter((one) => new RegExp(values.only).test(nameOf(one)))
 if (selected.length === 0) throw new Error(`no case matches "${values.only}"; bench/corpus/found.json lists their names`)
 const record = readRecord()
 const results = values.recorded ? record : await runCases()
@@ -53,10 +54,10 @@ async function runCases(): Promise<CorpusRecord> {
     try {
       if (one.skipNote) throw new Error(one.skipNote)
       const work = await one.findBug(servers)
-      if (work === null && typeof record[name] === 'number') throw new Error('a recorded find is lost')
+      if (work === null && typeof record[one.original ?? name] === 'number') throw new Error('a recorded find is lost')
       if (!values['skip-fixes']) await one.passFix?.(servers)
       measured[name] = work
-      if (values.write) writeRecord({ ...readRecord(), [name]: work })
+      if (values.write && one.original === undefined) writeRecord({ ...readRecord(), [name]: work })
       console.error(`${name}: ${work ?? 'missed'}`)
     } catch (error) {
       console.error(`not ok: ${name}: ${thrownText(error)}`)

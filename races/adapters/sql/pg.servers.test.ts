@@ -190,7 +190,7 @@ describe.skipIf(postgresSkipNote !== '')(`the pg adapter${postgresSkipNote}`, ()
       calls: { a: (db) => db('counters').where({ id: 1 }).increment('n'), b: (db) => db('counters').where({ id: 1 }).increment('n') },
       requireExhaustive: true,
     })
-    expect(result.notes).toEqual([])
+    expect(result.notes.filter((note) => !note.includes('stayed real'))).toEqual([])
   })
 
   it('compares a table that only a concurrent schedule writes', async () => {

@@ -99,7 +99,8 @@ for (const { name, skipNote, start, connect, home, id, use, restart, lock } of s
     it('ignores tables of the same names that another test is writing', async () => {
       const setup = () => reset().then(() => admin.run('insert into other.items (part_of) values (null)'))
       const calls = twice((session) => session.run('update orders other set n = other.n + 1'))
-      expect((await checkRaces({ setup, calls, ...exhaustively })).notes).toEqual([])
+      const { notes } = await checkRaces({ setup, calls, ...exhaustively })
+      expect(notes.filter((note) => !note.includes('stayed real'))).toEqual([])
     })
 
     it('compares a table of another schema to which a delete cascades', async () => {

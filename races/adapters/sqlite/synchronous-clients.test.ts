@@ -66,6 +66,7 @@ describe.each(Object.entries(clients))('the tables of %s', (name, Client) => {
 
     it.each([
       ['beside other numbers', (id: number, position: number) => ({ id, userId: 1, position })],
+      ['under a name that suggests no ID', (id: number, position: number) => ({ ticket: id, position })],
       ['alone', (id: number) => id],
       ['in a path', (id: number) => ({ location: `/v1/orders/${id}` })],
     ])('accept a row ID that is returned %s, unless it is that of another call', { tags: 'slow' }, async (_, toResult) => {
