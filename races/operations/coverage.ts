@@ -125,6 +125,8 @@ export class OperationsCoverage extends RunCaveats {
 
   #listGaps(judge: ScenarioJudge, findings: FindingSet): Gap[] {
     const gaps = this.listGaps()
+    // A `check` of the user's may see the updates that no result shows.
+    if (!this.isReplay && this.#plan.check === undefined) gaps.push(...judge.review.gaps.filter(({ name }) => name === 'unread-updates'))
     if (!this.isReplay && !this.#hasEvidence)
       gaps.push(
         createGap('nothing-ran', { cause: noEvidence, remedy: 'Return their results, give observe or check, or use criticalSection().' }),
