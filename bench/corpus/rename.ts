@@ -32,7 +32,23 @@ const interfaceWords = `
   method headers body authorization code text type use db client connection searchPath dialect pool keyPrefix update first
 `
 
-const builtIns = [Object, Function, Array, String, Number, Map, Set, Promise, Error, Date, RegExp, Buffer, AbortSignal, AbortController, URL]
+const builtIns = [
+  Object,
+  Function,
+  Array,
+  String,
+  Number,
+  Map,
+  Set,
+  Promise,
+  Error,
+  Date,
+  RegExp,
+  Buffer,
+  AbortSignal,
+  AbortController,
+  URL,
+]
 const keptWords = new Set([
   ...interfaceWords.trim().split(/\s+/),
   ...[Math, JSON, ...builtIns, ...builtIns.map(({ prototype }) => prototype)].flatMap(Object.getOwnPropertyNames),
@@ -78,7 +94,7 @@ async function bundleSubject(path: string): Promise<string> {
 }
 
 /** Renames the source of a JavaScript module, whose imports and exports keep their names. */
-export async function renameSource(source: string, vocabulary: Vocabulary): Promise<Pick<RenamedModule, 'names'> & { code: string }> {
+async function renameSource(source: string, vocabulary: Vocabulary): Promise<Pick<RenamedModule, 'names'> & { code: string }> {
   const { parseAst } = await import('vitest/node')
   const nodes = listNodes(parseAst(source))
   const texts = nodes.filter(({ node }) => node.type === 'TemplateElement' || (node.type === 'Literal' && typeof node.value === 'string'))
@@ -89,7 +105,8 @@ export async function renameSource(source: string, vocabulary: Vocabulary): Prom
   const defined = nodes.filter(({ key, parent, inPattern }) => key === 'key' && !parent.computed && !inPattern)
   for (const word of [...defined.map(({ node }) => node.name), ...texts.flatMap(({ node }) => listSchemaWords(readText(node)))])
     if (/^[a-z]\w*$/.test(word ?? '') && !keptWords.has(word)) names.set(word, vocabulary.nameWord(encode(word)))
-  for (const { node } of texts) if (dataFile.test(readText(node))) names.set(readText(node), vocabulary.nameDataFile(encode(readText(node))))
+  for (const { node } of texts)
+    if (dataFile.test(readText(node))) names.set(readText(node), vocabulary.nameDataFile(encode(readText(node))))
 
   // A variable that shadows a global keeps its name, since telling the two apart would take scopes.
   const renameVariable = (name: string): string => (name in globalThis || name === 'arguments' ? name : vocabulary.nameWord(encode(name)))
@@ -136,6 +153,7 @@ function readText(node: Untyped): string {
 
 /** Lists the tables and columns that SQL creates. */
 function listSchemaWords(sql: string): string[] {
-  const definitions = /(?<=create table (?:if not exists )?)\w+(?= \()|(?<=[(,]\s*)\w+(?= (?:int|bigint|serial|text|uuid|char|varchar|bool|timestamp|datetime|numeric))/g
+  const definitions =
+    /(?<=create table (?:if not exists )?)\w+(?= \()|(?<=[(,]\s*)\w+(?= (?:int|bigint|serial|text|uuid|char|varchar|bool|timestamp|datetime|numeric))/g
   return sql.includes('create table') ? (sql.match(definitions) ?? []) : []
 }

@@ -5,7 +5,7 @@
  * table if it holds a new one in every serial run. That may be wrong, so an outcome has two ways to match: either every such ID keeps its
  * *rank* among the new IDs of its table, or every one refers to the same row as in the serial run.
  *
- * A name only makes this stricter. All fields that are named like IDs must match in the same way, while any other may keep its value.
+ * A name only makes this stricter. All fields that are named like IDs must match in the same way, and any other only as its namesakes do.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Json } from '../../core/json.ts'
@@ -56,6 +56,7 @@ export function compileRowId(
   const isNamedLikeId =
     place.part === 'results' ? isIdField(place.field) || otherIdField.test(place.field) : tables.some((table) => isNamedAfter(place, table))
   if (tables.length === 0) return plain
+  const group = isNamedLikeId ? compileRowId : `the row IDs in ${place.field}`
   const form = formOf(value)
   const known = getOrMake(knownLinks, place, () => new Map<string, TableLink[]>())
   return {
@@ -67,7 +68,7 @@ export function compileRowId(
       const alternatives = (named.length > 0 ? named : links).flatMap(({ table, followsRow, varies }) => {
         const [{ rank, token }, actual] = [findRow(value, table, ownClock) as NewRow, findRow(other, table, clock)]
         const choose = (way: 'rank' | 'row', ...pairs: MatchConditions['pairs']): MatchConditions => ({
-          pairs: followsRow && (isNamedLikeId || way === 'row') ? [[compileRowId, way, compileRowId, place.path], ...pairs] : pairs,
+          pairs: followsRow ? [[group, way, group, place.path], ...pairs] : pairs,
           choices: [],
         })
         return [

@@ -12,7 +12,7 @@ import type { SerialRunner } from './serial-runs.ts'
 export class ElapsedTimeError extends Error {}
 
 /** The runs of a serial order, or of one of its variants. */
-export interface TimedOrder {
+interface TimedOrder {
   readonly order: readonly string[]
   readonly answers: readonly boolean[]
   readonly patterns: readonly RaceOutcomePattern[]
