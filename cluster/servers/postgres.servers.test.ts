@@ -288,11 +288,6 @@ describe.skipIf(postgresPrograms() === null)(`a private server${postgresPrograms
       'select from item, other where n = 0',
       "const client = await pool.connect(); await client.query('begin; lock other'); await query('update item set n = 1'); client.release(true)",
     ],
-    [
-      'a commit beside the lock of a transaction that then ends without a write',
-      'select from item, other where n = 0',
-      "const client = await pool.connect(); await client.query('begin; lock other'); await query('update item set n = 1'); await client.query('commit')",
-    ],
   ])('observes %s', async (_, observe, body) => {
     const prepare = `${schema}; create table other as select 1; create view fresh as select where now() < '2024-01-01 00:00:05Z'`
     const entry = createProject({ 'app.mjs': `${poolHeader}\n${body}` })('app.mjs')

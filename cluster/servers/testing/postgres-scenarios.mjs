@@ -150,15 +150,6 @@ export const scenarios = {
     return (await heard)[0].payload
   }),
 
-  'a transaction that has only begun': withClients(async (a, b) => {
-    const countIdle = "select count(*) from pg_stat_activity where state = 'idle in transaction' and datname = current_database()"
-    const read = async (client, sql) => (await client.query(sql)).rows
-    await a.query('begin isolation level serializable')
-    const open = [await read(b, countIdle), await read(a, 'show transaction_isolation')]
-    await a.query('commit')
-    await a.query('begin')
-    return [open, (await a.query('rollback')).command, await read(b, countIdle)]
-  }),
   'a commit that sleeps': withClients(async (a) => {
     await a.query(`create function nap() returns trigger language plpgsql as 'begin perform pg_sleep(0.01); return null; end';
       create constraint trigger nap after update on item initially deferred for each row execute function nap()`)

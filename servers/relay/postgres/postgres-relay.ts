@@ -276,10 +276,6 @@ class PostgresRelay implements Relay, SessionHost {
           remedy: 'Use now(), current_date or the date of the node.',
         })
     const others = [...this.#sessions].filter((other) => other !== session)
-    if (batch.mentions(({ mentionsSessions }) => mentionsSessions)) {
-      for (const other of others) other.flushBegin()
-      await this.#awaitQuiet(pollMs.unlikely)
-    }
     const rivals = others.filter((other) => other.isRunning && this.#waits.get(other)?.blockers.includes(this.#controlPid) === false)
     const watchesCommits = this.#observer !== undefined || others.some(({ isListening }) => isListening)
     const earlier = this.#waits.get(session)

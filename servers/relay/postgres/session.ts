@@ -36,7 +36,6 @@ export interface SessionHost {
 type Setting = readonly [name: string, value: string]
 
 const undoQuery = 'rollback to counterpoint; release counterpoint'
-const beginReply = [encodeMessage('C', 'BEGIN\0'), encodeMessage('Z', 'T')]
 const failingQuery = 'select 1 / 0'
 
 const formatSetting = ([name, value]: Setting): string => `set_config(${quoteLiteral(name)}, ${quoteLiteral(value)}, false)`
@@ -86,8 +85,6 @@ export class PostgresSession {
   readonly #timers: Map<TimeoutName, () => void> = new Map()
   /** The exchanges that precede the next batch. */
   readonly #prelude: Exchange[] = []
-  /** The last `BEGIN` that the relay has answered itself. The server gets it as the end of the prelude. */
-  #deferredBegin: Exchange | undefined
   #attempt: Attempt | undefined
   /** The state between two Syncs: `open` after a Flush, `failed` while the server skips messages, and `copying` while it awaits data. */
   #phase: 'ready' | 'open' | 'failed' | 'copying' = 'ready'
@@ -171,18 +168,6 @@ export class PostgresSession {
     const { status } = link
     const { messages, executed, unnamedParse } = batch
     const isReady = this.#phase === 'ready'
-    // A listener must really be in its transaction, during which the server holds notifications back.
-    if (
-      isReady &&
-      status === 'I' &&
-      !this.isListening &&
-      messages.length === 1 &&
-      messages[0]?.type === 'Q' &&
-      executed[0]?.statement.isBegin
-    ) {
-      this.#deferBegin(link, batch)
-      return
-    }
     const isFlushed = messages.at(-1)?.type === 'H'
     // A batch that only prepares statements is completed, so that the clock can be set before the one that executes them.
     const hasOwnSync = isFlushed && isReady && messages.every(({ type }) => !'BE'.includes(type))
@@ -215,26 +200,6 @@ export class PostgresSession {
     this.#usesAdvisoryLocks ||= mentionsAdvisoryLock
     if (batch.mentions(({ mentionsTimeout }) => mentionsTimeout)) this.#timeouts.apply(batch.describe()?.shown ?? '')
     this.#stopTimeouts('idle_in_transaction_session_timeout', 'idle_session_timeout')
-  }
-
-  /** Answers a `BEGIN` without a round trip. It takes neither a lock nor a snapshot, so it can travel with the next batch. */
-  #deferBegin(link: ServerLink, batch: MessageBatch): void {
-    this.#deferredBegin = createExchange(...batch.messages)
-    this.#prelude.push(this.#deferredBegin)
-    this.#transactionUs = this.#host.readTime()
-    link.status = 'T'
-    const exchange = { ...this.#deferredBegin, reply: beginReply }
-    this.#attempt = { batch, exchange, hasSavepoint: false, isUndoable: false, hasOwnSync: false, watch: undefined }
-    this.#stopTimeouts('idle_session_timeout')
-  }
-
-  /** Sends a deferred `BEGIN`, so that other sessions see this one in its transaction. */
-  flushBegin(): void {
-    if (this.#hasDeferredBegin) this.link?.send(this.#prelude.splice(0))
-  }
-
-  get #hasDeferredBegin(): boolean {
-    return this.#prelude.includes(this.#deferredBegin as Exchange)
   }
 
   /** Goes on with a slow commit, when the link is idle. Returns false once the batch is ready for `finish`. */
@@ -345,7 +310,6 @@ export class PostgresSession {
 
   /** Rolls back what is open and releases all locks, as a disconnection does. The link can then serve another session. */
   cleanLink(): void {
-    this.flushBegin()
     if (this.#prelude.length > 0) return
     const endings = { ready: [], open: [], failed: [createExchange(syncMessage)], copying: [createExchange(encodeMessage('f', '\0'))] }
     this.link?.send([...endings[this.#phase], ...(this.isIdle ? [] : [createQuery('rollback')]), createQuery('discard all')])

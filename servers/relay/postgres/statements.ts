@@ -22,8 +22,6 @@ export interface Statement {
   readonly forbidden: string | undefined
   /** Whether it is only `BEGIN`, `COMMIT` or `ROLLBACK`. */
   readonly isControl: boolean
-  /** Whether it is only a `BEGIN` that cannot fail. */
-  readonly isBegin: boolean
   /** Whether it is only `COMMIT` or `ROLLBACK`, without a savepoint or a chain, so that the session is idle afterwards. */
   readonly isEnd: boolean
   /** Whether it may open a transaction or a copy, so that the session need not be idle afterwards. */
@@ -44,8 +42,6 @@ export interface Statement {
   /** Whether it may take or release an advisory lock of the session, which no rollback reverts. */
   readonly mentionsAdvisoryLock: boolean
   readonly mentionsTermination: boolean
-  /** Whether it may read the states of other sessions. */
-  readonly mentionsSessions: boolean
   readonly mentionsListen: boolean
 }
 
@@ -110,7 +106,6 @@ export function analyzeStatement(sql: string): Statement {
       ?.toUpperCase()
       .replace(/\s+/g, ' '),
     isControl: /^\s*(begin|commit|rollback)\b[^;]*;?\s*$/i.test(code),
-    isBegin: /^\s*begin( isolation level (read committed|repeatable read|serializable))?\s*;?\s*$/i.test(sql),
     isEnd: /^\s*(commit|rollback)[\s;]*$/i.test(code),
     mayOpen: /\b(begin|start|copy)\b/i.test(code),
     fitsSavepoint: !/(^|;)\s*(savepoint|release|rollback|abort|commit|end|set|copy)\b/i.test(code),
@@ -122,7 +117,6 @@ export function analyzeStatement(sql: string): Statement {
     mentionsTimeout: /_timeout|(reset|discard)\s+all/i.test(sql),
     mentionsAdvisoryLock: /advisory_(un)?lock/i.test(code),
     mentionsTermination: /pg_terminate_backend/i.test(code),
-    mentionsSessions: /pg_stat_activity|pg_locks/i.test(sql),
     mentionsListen: /\blisten\b/i.test(sql),
   }
   cache.set(sql, statement)
