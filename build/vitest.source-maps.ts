@@ -2,6 +2,9 @@
 import { url } from 'node:inspector'
 import vm from 'node:vm'
 
+/** Matches only the maps that Vite adds. Those of a cluster's programs stay. */
+const viteSourceMap = /\n\/\/# sourceMappingSource=vite-generated\n\/\/# sourceMappingURL=data:.*/
+
 /**
  * Removes the inline source map from each module that Vitest evaluates from now on, unless a debugger may attach. Vitest maps stack traces
  * with its own copy.
@@ -12,5 +15,5 @@ import vm from 'node:vm'
 export function omitSourceMaps(): void {
   if (url() !== undefined) return
   const { runInThisContext } = vm
-  vm.runInThisContext = (code, options) => runInThisContext(code.replace(/\n\/\/# sourceMappingURL=data:.*/, ''), options)
+  vm.runInThisContext = (code, options) => runInThisContext(code.replace(viteSourceMap, ''), options)
 }

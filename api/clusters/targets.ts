@@ -19,8 +19,7 @@ type AnyNodesProperty<Result> = (nodes: Untyped, history: readonly CallEvent[], 
  * The options of `checkCluster` for any kind of node, as the target of a model.
  * @hidden
  */
-export interface ClusterTargetOptions extends Omit<GivenOptions, 'start' | 'always' | 'eventually' | 'inspect' | 'raft' | 'see'> {
-  readonly start?: NonNullable<GivenOptions['start']> | string
+export interface ClusterTargetOptions extends Omit<GivenOptions, 'always' | 'eventually' | 'inspect' | 'raft' | 'see'> {
   readonly always?: Readonly<Record<string, AnyNodesProperty<boolean | string>>>
   readonly eventually?: Conditions<AnyNodesProperty<boolean | string | Promise<boolean | string>>>
   readonly inspect?: (node: Untyped) => unknown

@@ -146,7 +146,7 @@ describe('simulated files agree with real ones', () => {
 
 it('closes a descriptor without a callback, and throws an uncaught exception if that fails', async () => {
   const closeTimes = (count: number) => (): void => {
-    const fd = fs.openSync(at('a'), 'r')
+    const fd = fs.openSync(at('a'), 'w')
     for (let i = 0; i < count; i++) fs.close(fd)
   }
   expect((await runLives([closeTimes(1)]))[0]?.events).toContain('fs.close')
