@@ -57,6 +57,21 @@ export async function checkRaces(options: object): Promise<RaceSearchResult> {
   return searchForRaces(options as GivenRaceOptions, listCallerFiles(checkRaces, 1), saveHtml).catch(throwRedacted)
 }
 
+/**
+ * Makes the triggers, views, functions and defaults of a disposable PostgreSQL database follow the virtual time of `checkRaces`. It replaces
+ * `now()` and its kin in that database for good; outside a search they return the real time. Call it after the migrations, and again after
+ * further ones.
+ * @param url a superuser's URL that names the database
+ * @throws UserError `bad-option` if it cannot connect, or cannot replace the functions. Nothing is changed then.
+ * @example
+ * await migrate(url)
+ * await installVirtualClock(url)
+ */
+export async function installVirtualClock(url: string): Promise<void> {
+  const { installPostgresClock } = await import('../races/adapters/sql/install-clock.ts')
+  await installPostgresClock(url).catch(throwRedacted)
+}
+
 /** Loads the report page on demand, since most searches do not need it. */
 async function saveHtml(path: string, timelines: readonly RaceTimeline[]): Promise<void> {
   const [{ raceReport }, { reportHtml }] = await Promise.all([

@@ -99,6 +99,13 @@ export class ClosureInspector {
       .map(({ object }) => Object.fromEntries(Object.keys(object).map((name) => [name, readVariable(object, name)])))
   }
 
+  /** Lists the live objects that inherit from a prototype. It collects the garbage first, which is slow. */
+  listInstances(prototype: object): object[] {
+    const { objects } = this.#post<Runtime.QueryObjectsReturnType>('Runtime.queryObjects', { prototypeObjectId: this.#identify(prototype) })
+    this.#callOnBox('function (objects) { this.value = objects }', [{ objectId: objects.objectId }])
+    return Array.from(this.#box.value as ArrayLike<object>)
+  }
+
   /** Returns the private fields of an object, or `null` if they cannot be read, as when a class and its parent both have `#size`. */
   readPrivateFields(object: object): (readonly [name: string, value: unknown])[] | null {
     const names = getOrMake(this.#privateNames, typeof object === 'function' ? object : Object.getPrototypeOf(object), () => {

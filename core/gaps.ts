@@ -173,7 +173,7 @@ const kinds = {
   'late-effect': {
     of: 'Implementations',
     subject: 'ACTION',
-    when: 'a step of a replay avoids the effect of the counterexample at first, but causes it within a few seconds',
+    when: 'a step of a replay avoids the effect of the counterexample at first, but causes it later',
     remedy: 'Let the action wait until its deferred work is done.',
   },
   'ambiguous-call': {
@@ -228,7 +228,7 @@ const kinds = {
   'real-clock': {
     of: 'Races',
     when: 'the calls depend on the clock of a server, or on a clock function that was saved before the search, which the search cannot advance',
-    remedy: "Use `checkCluster`, or pass the application's time to the server.",
+    remedy: "Call `installVirtualClock` on a disposable PostgreSQL database, or pass the application's time to the server.",
   },
   'deferred-write': {
     of: 'Races',

@@ -1,12 +1,14 @@
 /** Searches the schedules of concurrent calls for a race. */
 
+import { describeOpenGaps } from '../core/caveats.ts'
 import { badOption, thrownText, UserError } from '../core/errors.ts'
+import type { Gap } from '../core/gaps.ts'
 import { getOrMake } from '../core/get-or-make.ts'
 import { withPrintedProgress } from '../core/progress.ts'
 import { plural } from '../core/text/quantities.ts'
 import { elapsedMs } from '../runtime/real-time.ts'
 import { RequestGuard } from './adapters/http/request-guard.ts'
-import { SearchCoverage } from './coverage.ts'
+import { createGapError, SearchCoverage } from './coverage.ts'
 import { type ExecutionSettings, type RaceExecution, type RaceExecutor, raceDefaults } from './executor.ts'
 import type { GivenOperationsOptions } from './operations/options.ts'
 import { searchOperations } from './operations/search.ts'
@@ -67,13 +69,17 @@ async function searchCalls(given: GivenRaceOptions, callerFiles: readonly string
   const coverage = new SearchCoverage(options, guard)
   const watched = { ...options, calls: coverage.watchCalls() }
   return withExecutor(watched, callerFiles, guard, async (executor) => {
-    const databaseClock = new DatabaseClock()
+    const databaseClock = new DatabaseClock(options.accept)
     executor.databaseClock = databaseClock
     let first = await runTogether(executor, options)
-    if (databaseClock.hasMisled(first.run)) first = { ...first, checkFailure: null, stuck: [] }
+    const excuseFirst = (): RaceExecution => {
+      if (databaseClock.hasMisled(first.run)) first = { ...first, checkFailure: null, stuck: [] }
+      return first
+    }
     const search = (): Promise<RaceSearchResult | RaceReport> =>
-      databaseClock.repeatIfMixed(() => new RaceSearch(options, executor, coverage).run(first))
+      databaseClock.repeatIfMixed(() => new RaceSearch(options, executor, coverage).run(excuseFirst()))
     const found = await search().catch((error: unknown) => {
+      if (error instanceof SerialFailure) refuseDoubtful(executor.clockExperiments.serialDoubt)
       if (error instanceof SerialFailure && databaseClock.note !== undefined) error.message += `\nnote: ${databaseClock.note}`
       if (!(error instanceof ElapsedTimeError)) throw error
       executor.clock.isMoving = executor.clock.hasMoved = false
@@ -84,6 +90,11 @@ async function searchCalls(given: GivenRaceOptions, callerFiles: readonly string
     })
     return 'problem' in found ? describeRace(found) : found
   })
+}
+
+/** @throws Error with the gap of a real clock that may have caused a failure, if there is one */
+function refuseDoubtful(doubt: Gap | undefined): void {
+  if (doubt !== undefined) throw createGapError(describeOpenGaps({ gaps: [doubt] }) as string, { gaps: [doubt] })
 }
 
 /** Runs the calls in lockstep. That is the first run of a search; see first-use.ts. It also opens connections and loads modules. */
@@ -164,7 +175,7 @@ class RaceSearch {
   /** Returns the failure whose confirmation an error has interrupted, unless the cause of that error may explain the failure too. */
   #findUnconfirmed(error: unknown): FoundFailure | undefined {
     const execution = this.#judged
-    if (execution === undefined) return undefined
+    if (execution === undefined || this.#findDoubt(execution) !== undefined) return undefined
     // A limiter or an outage that makes `setup` throw may also have refused a call.
     const mayBeFalse =
       error instanceof LastingRefusalError
@@ -211,6 +222,7 @@ class RaceSearch {
   }
 
   #reportFirstUse(execution: RaceExecution, problem: RaceProblem): RaceReport {
+    if (problem.kind !== 'repeated') refuseDoubtful(this.#findDoubt(execution) ?? this.#executor.clockExperiments.serialDoubt)
     const report = this.#report({ execution, problem }, 1, [
       'Only the first run in a process fails so, because setup does not reset what the calls initialize on first use. If that is not part of the test, initialize it before the search.',
     ])
@@ -387,7 +399,16 @@ class RaceSearch {
     this.#mostTicks = Math.max(this.#mostTicks, execution.run.callClock.ticks)
     const delays = execution.run.backgroundWork.leftoverDelaysMs
     if (delays.length > 0) getOrMake(this.#withTimeouts, `${delays.length} ${Math.max(...delays)}`, () => execution)
-    return problem === null ? null : { execution: problem.followUp ?? execution, problem }
+    if (problem === null) return null
+    const doubt = this.#findDoubt(execution) ?? (problem.kind === 'outcome' ? this.#executor.clockExperiments.serialDoubt : undefined)
+    if (doubt === undefined) return { execution: problem.followUp ?? execution, problem }
+    // The search goes on, since another schedule may fail without any help from the clock.
+    this.#coverage.addGap(doubt)
+    return null
+  }
+
+  #findDoubt({ run }: RaceExecution): Gap | undefined {
+    return this.#executor.databaseClock?.findDoubt(run)
   }
 
   /** Replays a failure to record its source locations, and builds the report. */

@@ -88,8 +88,10 @@ export function searchOperations(given: GivenOperationsOptions, origins: readonl
         executor.watchdog.describe(['Two clients were each calling every operation.'])
         // The first runs open connections, load modules, and show which I/O the object has.
         let first = await runTogether(executor)
-        if (executor.databaseClock.hasMisled(first.steps.run)) first = { ...first, checkFailure: undefined }
-        return executor.databaseClock.repeatIfMixed(() => new OperationsSearch(plan, executor, guard).run(first, replay))
+        return executor.databaseClock.repeatIfMixed(() => {
+          if (executor.databaseClock.hasMisled(first.steps.run)) first = { ...first, checkFailure: undefined }
+          return new OperationsSearch(plan, executor, guard).run(first, replay)
+        })
       })
       return await executor.testTransaction.annotate(search, plan.signal)
     } finally {
@@ -148,7 +150,9 @@ class OperationsSearch {
     const located: LocatedFinding[] = []
     for (const finding of this.#findings.unaccepted)
       try {
-        located.push(await this.#locate(finding))
+        const doubt = this.#executor.databaseClock.findDoubt(finding.execution.steps.run)
+        if (doubt === undefined) located.push(await this.#locate(finding))
+        else this.#coverage.addGap(doubt)
       } catch (error) {
         this.#noteInterruption('repeat a run to locate its steps', error)
         located.push({ ...finding, closest: undefined, hasRecurred: true })

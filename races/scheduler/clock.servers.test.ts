@@ -81,12 +81,14 @@ describe.skipIf(postgresSkipNote !== '')(`the clock beside that of PostgreSQL${p
       expect(result.exhausted).toBe(true)
     })
 
-    it('has a gap if a statement compares with a default, which setup may have filled', async () => {
+    it('has a gap if the calls depend on a default that the first setup has filled, but not on one that they fill themselves', async () => {
       freeze()
-      const query = () => pool.query('select * from notices where created_at > now()')
-      await expect(checkRaces({ setup: () => {}, calls: { query }, check: () => true })).rejects.toThrow(
-        /real-clock.*column created_at.*Restore Date/s,
-      )
+      const [clear, fill] = [() => pool.query('delete from notices'), () => pool.query('insert into notices default values')]
+      const count = async () => (await pool.query('select * from notices where created_at <= now()')).rowCount
+      const search = (setup: () => unknown, call: () => unknown) =>
+        checkRaces({ setup, calls: { call }, check: (_, { call }) => call === 1 })
+      await expect(search(() => clear().then(fill), count)).rejects.toThrow(/real-clock.*default values.*restore Date/s)
+      expect(await search(clear, () => fill().then(count))).toMatchObject({ exhausted: true })
     })
   })
 

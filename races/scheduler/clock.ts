@@ -26,6 +26,13 @@ export interface DatabaseClockMode {
   readonly hasRealServer: boolean
 }
 
+/** A statement that may have stored or returned a reading of a real clock which was far from the date. */
+export interface StrayReading {
+  readonly statement: string
+  /** The time that timers had skipped by then, or `undefined` in `setup`. */
+  readonly skippedMs: number | undefined
+}
+
 /** The most time that timers can have skipped if a run still waits for the real clock to reach its date. */
 export const maxLeadMs = 100
 /** The margin by which a reading follows the real time. A database may round its own reading up to the next millisecond. */
@@ -73,7 +80,11 @@ export class RaceClock implements VirtualClock {
   hasMovedDatabase = false
   /** Whether a statement may have read a real clock that was far from the date. */
   hasStrayReading = false
+  /** The readings whose effect the search must examine; see clock-experiment.ts. */
+  readonly strayReadings: StrayReading[] = []
   readonly #database: DatabaseClockMode | undefined
+  /** See `RunSettings.dateOffsetMs`. */
+  readonly #offsetMs: number
   /** The part of the timers' time that has also passed in reality; see `catchUp`. */
   #awaitedMs = 0
   /** The part of the database's lead that is due to a mocked date. */
@@ -97,8 +108,9 @@ export class RaceClock implements VirtualClock {
    * @param readVirtualMs returns the time that timers have skipped since the start of the calls
    * @param timeScale see `RunSettings.timeScale`
    */
-  constructor(readVirtualMs: () => number, motion: ClockMotion | undefined, database: DatabaseClockMode | undefined, timeScale?: number) {
+  constructor(readVirtualMs: () => number, motion: ClockMotion | undefined, database: DatabaseClockMode | undefined, timeScale?: number, offsetMs = 0) {
     this.#timeScale = timeScale
+    this.#offsetMs = offsetMs
     this.#database = database
     this.#readVirtualMs = readVirtualMs
     this.#motion = motion
@@ -116,8 +128,8 @@ export class RaceClock implements VirtualClock {
 
   get dateMs(): number {
     if (this.#finalLeadsMs !== undefined) return realDateNow() + this.#finalLeadsMs.date
-    if (this.#motion?.isStopwatchReading()) return this.#monotonicMs + (this.mockOffsetMs ?? 0)
-    return this.scaleDate(this.#motion === undefined ? this.#monotonicMs + (this.mockOffsetMs ?? 0) : this.readDate())
+    if (this.#motion?.isStopwatchReading()) return this.#monotonicMs + (this.mockOffsetMs ?? this.#offsetMs)
+    return this.scaleDate(this.#motion === undefined ? this.#monotonicMs + (this.mockOffsetMs ?? this.#offsetMs) : this.readDate())
   }
 
   get uptimeMs(): number {
@@ -134,13 +146,13 @@ export class RaceClock implements VirtualClock {
 
   /** Like `scale`, for a date. */
   scaleDate(dateMs: number): number {
-    const originMs = this.startMs + (this.mockOffsetMs ?? 0)
+    const originMs = this.startMs + (this.mockOffsetMs ?? this.#offsetMs)
     return originMs + this.scale(dateMs - originMs)
   }
 
   /** Returns the date without advancing it. */
   peekDate(): number {
-    return this.startMs + (this.mockOffsetMs ?? 0) + this.driftMs + this.#timersMs
+    return this.startMs + (this.mockOffsetMs ?? this.#offsetMs) + this.driftMs + this.#timersMs
   }
 
   /** Returns a date that is later than those of all earlier steps. */
@@ -148,7 +160,7 @@ export class RaceClock implements VirtualClock {
     if (!this.isReadInStep && this.#finalLeadsMs === undefined && this.#motion !== undefined) {
       this.hasMoved = true
       const followsRealTime = this.#mayLagRealTime && (this.mockOffsetMs === undefined || this.hasMovedDatabase)
-      const databaseMs = realDateNow() + (this.hasMovedDatabase ? this.databaseLeadMs : 0)
+      const databaseMs = realDateNow() + (this.hasMovedDatabase ? this.#orderedLeadMs : this.#offsetMs)
       const earliestMs = Math.max(this.#latestMs + 1, followsRealTime ? databaseMs + roundingMs : 0)
       this.driftMs += Math.max(0, earliestMs - this.peekDate()) + this.#motion.tickMs - 1
       this.ticks++
@@ -185,7 +197,17 @@ export class RaceClock implements VirtualClock {
 
   /** The lead of a database's clock over the real time; see database-clock.ts. */
   get databaseLeadMs(): number {
-    return this.#database?.isMovable ? this.#timersMs - this.#awaitedMs + this.#mockLeadMs : 0
+    return this.#database?.isMovable ? this.leadMs : 0
+  }
+
+  /** The lead that a clock needs in order to follow the date. */
+  get leadMs(): number {
+    return this.skippedMs + this.#mockLeadMs + this.#offsetMs
+  }
+
+  /** The time that timers have skipped, and that has not passed in reality. */
+  get skippedMs(): number {
+    return this.#timersMs - this.#awaitedMs
   }
 
   /** Whether the date is close enough to the real time for `catchUp`. */
@@ -208,7 +230,7 @@ export class RaceClock implements VirtualClock {
   async awaitDatabase(): Promise<void> {
     this.hasDatabase = true
     const isInReach = this.isNearRealTime || (this.#database?.isMovable && (this.mockOffsetMs === undefined || this.hasMovedDatabase))
-    if (this.ticks > 0 && isInReach) await waitUntilDate(this.#latestMs + 1 - this.databaseLeadMs)
+    if (this.ticks > 0 && isInReach) await waitUntilDate(this.#latestMs + 1 - this.#orderedLeadMs)
   }
 
   /** Lets the time that timers have skipped pass in reality, for a statement that reads the real clock. Call it only if `isNearRealTime`. */
@@ -224,7 +246,7 @@ export class RaceClock implements VirtualClock {
   }
 
   #takeSkippedMs(): number {
-    const ms = this.#timersMs - this.#awaitedMs
+    const ms = this.skippedMs
     this.#awaitedMs += ms
     return ms
   }
@@ -245,10 +267,15 @@ export class RaceClock implements VirtualClock {
   /** Lets the clocks go on at the real rate, for the code that follows the calls and has real timers. */
   resumeRealTime(): void {
     const measureLead = (ms: number): number => Math.max(0, ms - realDateNow())
-    const ownLeadMs = this.mockOffsetMs === undefined ? measureLead(this.peekDate()) : this.peekDate() - realDateNow()
+    const ownLeadMs = Math.max(this.mockOffsetMs === undefined ? this.#offsetMs : Number.NEGATIVE_INFINITY, this.peekDate() - realDateNow())
     const followsDatabase = this.hasMovedDatabase || (this.hasDatabase && this.mockOffsetMs === undefined)
-    const date = followsDatabase ? Math.max(ownLeadMs, this.databaseLeadMs) : ownLeadMs
+    const date = followsDatabase ? Math.max(ownLeadMs, this.#orderedLeadMs) : ownLeadMs
     this.#finalLeadsMs ??= { date, monotonic: measureLead(this.#monotonicMs) }
+  }
+
+  /** The lead of the clock whose readings the date keeps in order with its own. */
+  get #orderedLeadMs(): number {
+    return this.#database?.isMovable ? this.leadMs : this.#offsetMs
   }
 
   get #timersMs(): number {

@@ -3,13 +3,16 @@
  * distance of a mocked date. Adapters add the lead to each statement that they send, so the database itself is never changed.
  *
  * Some readings are out of an adapter's reach, such as those of a stored function. Comparing them with moved ones would invent failures.
- * The first such comparison therefore ends all moving, and the search starts again if its earlier runs had a lead.
+ * The first such comparison therefore ends all moving, and the search starts again if its earlier runs had a lead. If such a reading is
+ * only stored or returned, an experiment shows whether it matters; see clock-experiment.ts.
  */
+import { describeGap, type Gap } from '../../core/gaps.ts'
 import type { DatabaseClockMode, RaceClock } from './clock.ts'
 
 interface ClockedRun {
   readonly callClock: RaceClock
-  readonly databaseLeadMs: number
+  readonly leadMs: number
+  addGap(gap: Gap): void
 }
 
 export class DatabaseClock implements DatabaseClockMode {
@@ -21,9 +24,19 @@ export class DatabaseClock implements DatabaseClockMode {
   note: string | undefined
   /** Whether the search has runs both with and without a lead, and so must start again. */
   isMixed = false
+  /** Whether an experiment has ended the moving; see `stopForStoredTimes`. */
+  hasStoredRealTimes = false
   /** The run that has begun last. */
   #run: ClockedRun | undefined
   #hasHadLead = false
+  readonly #isGapAccepted: boolean
+  /** The first gap of each run whose course a real clock may have changed. */
+  readonly #gaps: WeakMap<ClockedRun, Gap> = new WeakMap()
+
+  /** @param accept the search's option of that name */
+  constructor(accept: readonly unknown[] = []) {
+    this.#isGapAccepted = accept.includes('real-clock')
+  }
 
   /** Calls `search`, and calls it again if the clock has stopped moving midway. */
   async repeatIfMixed<T>(search: () => Promise<T>): Promise<T> {
@@ -42,9 +55,14 @@ export class DatabaseClock implements DatabaseClockMode {
 
   /** Returns the lead for a statement that is sent now, by a call or by a function such as `setup` or `check`. */
   takeLead(): number {
-    const leadMs = this.isMovable ? (this.#run?.databaseLeadMs ?? 0) : 0
+    const leadMs = this.isMovable ? (this.#run?.leadMs ?? 0) : 0
     this.#hasHadLead ||= leadMs !== 0
     return leadMs
+  }
+
+  /** Like `takeLead`, for an embedded engine, whose clock follows the date even if that of the servers cannot. */
+  takeEmbeddedLead(): number {
+    return this.#run?.leadMs ?? 0
   }
 
   /** Records that a statement has got a lead. */
@@ -60,8 +78,27 @@ export class DatabaseClock implements DatabaseClockMode {
     this.hasRealServer = true
   }
 
-  /** Returns whether the run that has just ended stored times far ahead, and then went on with the real clock. */
+  /** Like `stop`, because the calls depend on times that a database has stored. The search starts again even if no statement had a lead. */
+  stopForStoredTimes(): void {
+    this.stop('the times that the database itself stores')
+    this.isMixed = this.hasStoredRealTimes = true
+  }
+
+  /** Records that a database's real clock may have changed the course of a run. */
+  addGap(run: ClockedRun, gap: Gap): void {
+    run.addGap(gap)
+    if (!this.#gaps.has(run)) this.#gaps.set(run, gap)
+    this.note ??= describeGap(gap)
+  }
+
+  /** Returns the gap that stands in place of a run's failure, because a real clock may have caused it. An accepted gap does not. */
+  findDoubt(run: ClockedRun): Gap | undefined {
+    return this.#isGapAccepted ? undefined : this.#gaps.get(run)
+  }
+
+  /** Returns whether a run has mixed times that are far ahead with the real clock, which the search keeps from now on. */
   hasMisled({ callClock }: ClockedRun): boolean {
+    if (this.hasStoredRealTimes) return callClock.strayReadings.length > 0
     return this.isMixed && callClock.hasMovedDatabase && !callClock.isNearRealTime
   }
 }

@@ -1,5 +1,5 @@
 /** Records the statements that read a database's real clock, because they could get no lead; see database-clock.ts. */
-import { createGap, describeGap } from '../../core/gaps.ts'
+import { createGap, type Gap } from '../../core/gaps.ts'
 import { clip } from '../../core/text/text.ts'
 import type { Run } from './run.ts'
 
@@ -12,30 +12,40 @@ const omittedWaits = "The waits of polling workers did not advance the database'
 export function noteRealComparison(run: Run, statement: string, obstacle: string | undefined): void {
   const { callClock } = run
   const { databaseClock } = run.settings
-  if (databaseClock?.isMixed) return
+  if (databaseClock?.isMixed || run.settings.dateOffsetMs !== undefined) return
   if (callClock.hasOmittedWaits) {
     run.addAssumption(omittedWaits)
     if (databaseClock !== undefined && callClock.isNearRealTime) databaseClock.note ??= omittedWaits
   }
   if (callClock.isNearRealTime) return
+  const gap = createClockGap(
+    run,
+    statement,
+    `depends on the database's real clock${obstacle === undefined ? '' : `, because of ${obstacle}`}`,
+  )
+  if (databaseClock === undefined) run.addGap(gap)
+  else databaseClock.addGap(run, gap)
+}
+
+/** @param predicate what the statement does with the real clock */
+export function createClockGap({ callClock }: Run, statement: string, predicate: string): Gap {
   const isMocked = callClock.mockOffsetMs !== undefined
-  const gap = createGap('real-clock', {
-    cause: `${isMocked ? 'The test has mocked Date' : 'Virtual time has passed'}, but this statement depends on the database's real clock${obstacle === undefined ? '' : `, because of ${obstacle}`}: ${clip(statement.replace(/\s+/g, ' ').trim(), 120)}.`,
-    remedy: isMocked
-      ? "Restore Date for this test, or pass the application's date to the statement."
-      : "Test it with checkCluster, where the clock of PostgreSQL is virtual throughout, or pass the application's date to the statement.",
+  return createGap('real-clock', {
+    cause: `${isMocked ? 'The test has mocked Date' : 'Virtual time has passed'}, but this statement ${predicate}: ${clip(statement.replace(/\s+/g, ' ').trim(), 120)}.`,
+    remedy: `On a disposable PostgreSQL database, call installVirtualClock(url) after the migrations. Otherwise ${isMocked ? 'restore Date for this test, or ' : ''}pass the application's date to the statement.`,
   })
-  run.addGap(gap)
-  if (databaseClock !== undefined) databaseClock.note ??= describeGap(gap)
 }
 
 /**
  * Records that a call's statement may read a real clock, and lets that clock catch up if it is near and the order of its readings matters.
+ * @param statement its text, unless it is known to store and return no reading
  * @param isCompared whether the statement compares with the clock
  */
-export async function noteRealReading({ callClock, settings }: Run, isCompared: boolean): Promise<void> {
-  if (settings.databaseClock?.isMixed && !callClock.isNearRealTime) return
-  const hasOtherReadings = callClock.ticks > 0 || callClock.hasMovedDatabase
-  if (!callClock.isNearRealTime) callClock.hasStrayReading ||= callClock.ticks > 0 || callClock.mockOffsetMs !== undefined
-  else if (isCompared || (hasOtherReadings && callClock.databaseLeadMs > 0)) await callClock.catchUp()
+export async function noteRealReading(run: Run, statement: string | undefined, isCompared: boolean): Promise<void> {
+  const { callClock, settings } = run
+  if (!callClock.isNearRealTime) {
+    if (settings.databaseClock?.isMixed) return
+    callClock.hasStrayReading ||= callClock.ticks > 0 || callClock.mockOffsetMs !== undefined
+    if (statement !== undefined) callClock.strayReadings.push({ statement, skippedMs: callClock.skippedMs })
+  } else if (isCompared || (settings.databaseClock?.isMovable && statement !== undefined)) await callClock.catchUp()
 }

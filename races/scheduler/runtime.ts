@@ -1,8 +1,9 @@
 /** Installs the patches that every run needs, and removes them when the last user has finished. */
 
 import { badOption } from '../../core/errors.ts'
-import { installClocks, reclaimDate } from '../../runtime/clocks.ts'
+import { installClocks, reclaimDate, type VirtualClock } from '../../runtime/clocks.ts'
 import { Patches } from '../../runtime/patches.ts'
+import { realDateNow } from '../../runtime/real-time.ts'
 import { installTimers } from '../../runtime/timers.ts'
 import { measureClockOffsets } from './clock.ts'
 import { rawContext, runInContext, runOutside, stopTrackingContexts } from './context.ts'
@@ -48,7 +49,15 @@ function installVirtualTime(patches: Patches, keepsFakeTimers: boolean): void {
   if (keepsFakeTimers && !String(Date).includes('[native code]')) return
   if (clockUsers++ === 0) measureClockOffsets()
   patches.onRestore(() => clockUsers--)
-  installClocks(patches, () => rawContext()?.call.run.clock)
+  installClocks(patches, findClock)
+}
+
+function findClock(): VirtualClock | undefined {
+  const run = rawContext()?.call.run
+  const offsetMs = run?.phase === 'setup' ? run.settings.dateOffsetMs : undefined
+  if (run?.clock !== undefined || offsetMs === undefined) return run?.clock
+  const readHrtime = (): bigint => runOutside(() => process.hrtime.bigint())
+  return { dateMs: realDateNow() + offsetMs, uptimeMs: runOutside(() => performance.now()), readHrtime }
 }
 
 function areTimersFake(): boolean {

@@ -1,4 +1,4 @@
-/** Notices the statements that read SQLite's clock, which virtual time does not move. PGlite reads the virtual date, and needs no such care. */
+/** Notices the statements that read SQLite's real clock. PGlite, node:sqlite and better-sqlite3 read the virtual date, and need no such care. */
 import { clip } from '../../core/text/text.ts'
 import type { AdapterEnvironment, AdapterSession } from '../../races/adapters/adapter.ts'
 import { ChangedTables, type SyncSqliteConnection } from '../../races/adapters/sqlite/changed-tables.ts'
@@ -20,9 +20,10 @@ type Sqlite3Module = Record<'Database' | 'Statement', { readonly prototype: Reco
 /** Calls `onReading` for each such statement that a run executes after virtual time has passed. */
 export function watchSqliteClock(environment: AdapterEnvironment, onReading: (reading: ClockReading) => void): AdapterSession {
   const clock = new (class extends SqliteClock {
-    override checkSync(run: Run, connection: SyncSqliteConnection | undefined, sql: string): void {
-      const uses = run.nowMs > 0 ? this.inspectSync(run, connection, sql) : undefined
-      if (!uses?.reads) return
+    override checkSync(run: Run, connection: SyncSqliteConnection | undefined, sql: string | undefined): void {
+      if (run.nowMs === 0 || sql === undefined) return
+      const uses = this.inspectSync(run, connection, sql)
+      if (!uses.reads) return
       onReading({
         cause: `this statement reads SQLite's real clock: ${clip(sql.replace(/\s+/g, ' ').trim(), 120)}`,
         compares: uses.compares,

@@ -177,7 +177,7 @@ class MongoProtocol implements WireProtocol, LockMonitor {
     this.#scheduled.push(scheduled)
     const footprint = (): Footprint => this.#computeFootprint(request)
     const send = async ({ operation, pause }: OperationControl): Promise<Buffer> => {
-      await noteClock(call.run, bytes.includes('$$NOW') ? formatCommand(command) : '')
+      await noteClock(call.run, bytes.includes('$$NOW') || bytes.includes('$currentDate') ? formatCommand(command) : '')
       return performInSteps(request, {
         reportUndivided: () => {
           scheduled.isUndivided = true
@@ -300,5 +300,5 @@ async function noteClock(run: Run, text: string): Promise<void> {
   const isCompared = comparesWithClock.test(text)
   if (run.settings.databaseClock !== undefined) run.settings.databaseClock.hasRealServer = true
   if (isCompared) noteRealComparison(run, text, undefined)
-  await noteRealReading(run, isCompared)
+  await noteRealReading(run, text || undefined, isCompared)
 }

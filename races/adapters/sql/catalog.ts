@@ -97,6 +97,7 @@ export class SqlCatalog implements ClockSchema {
   readonly relations: readonly SqlRelation[]
   /** The names of the settings on which row security can depend. */
   readonly settingNames: readonly string[]
+  readonly hasVirtualClock: boolean
   readonly #byName: Map<string, SqlRelation[]> = new Map()
   readonly #functions: Map<string, SqlObject[]> = new Map()
   readonly #words: WeakMap<SqlObject, ReadonlySet<string>> = new WeakMap()
@@ -114,12 +115,19 @@ export class SqlCatalog implements ClockSchema {
       dialect = 'postgres',
       ignoresCase = false,
       settingNames = [],
-    }: { readonly dialect?: SqlDialectName; readonly ignoresCase?: boolean; readonly settingNames?: readonly string[] } = {},
+      hasVirtualClock = false,
+    }: {
+      readonly dialect?: SqlDialectName
+      readonly ignoresCase?: boolean
+      readonly settingNames?: readonly string[]
+      readonly hasVirtualClock?: boolean
+    } = {},
   ) {
     this.#dialect = dialect
     this.#ignoresCase = ignoresCase
     this.relations = relations
     this.settingNames = settingNames
+    this.hasVirtualClock = hasVirtualClock
     for (const code of functions) getOrMake(this.#functions, code.name.toLowerCase(), () => []).push(code)
     for (const relation of relations) getOrMake(this.#byName, relation.name.toLowerCase(), () => []).push(relation)
   }

@@ -27,8 +27,7 @@ export const timeWord: RegExp = /'(now|today|tomorrow|yesterday)(\(\))?'/i
 function isTimeWord(text: SqlText, i: number): boolean {
   if (text.at(i + 1) === ':') return /^: : (text : : )?(time(stamp)?(tz)?|date)\b/.test(text.tokens.slice(i + 1, i + 7).join(' '))
   if (/(\b(time\w*|date|zone|between)|(?<![-<>#=@])[<>]=?)\s*$/i.test(text.sql.slice(text.starts[i - 3], text.starts[i]))) return true
-  const use = classifyRead(text, { first: i, name: '' })
-  return /^'now/i.test(text.at(i)) && use.kind === 'stored' && use.column !== undefined
+  return /^'now/i.test(text.at(i)) && classifyRead(text, { first: i, name: '' }).kind === 'stored'
 }
 
 const findRead: Readonly<Record<ClockDialect, (text: SqlText, i: number) => ClockRead | undefined>> = {
@@ -73,21 +72,16 @@ export function listClockReads(text: SqlText, dialect: ClockDialect, isClockFunc
   })
 }
 
-/** A column that gets a reading of the clock. A missing member stands for any. */
+/** A column whose default reads the clock. */
 export interface ClockColumn {
-  readonly table: string | undefined
-  readonly column: string | undefined
+  readonly table: string
+  readonly column: string
 }
 
-/** What becomes of a reading. A comparison lists the names in its condition. */
-export type ClockUse =
-  | { readonly kind: 'compared'; readonly names: readonly string[] }
-  | ({ readonly kind: 'stored' } & ClockColumn)
-  | { readonly kind: 'assigned'; readonly variable: string }
-  | { readonly kind: 'returned' }
+/** What becomes of a reading. One that cannot be followed, such as that of a subquery, counts as compared. */
+export type ClockUse = { readonly kind: 'compared' | 'stored' | 'returned' } | { readonly kind: 'assigned'; readonly variable: string }
 
 const conditionStart = /^(where|on|having|when|if|elsif|elseif|while|check|using|by|and|or)$/
-const conditionEnd = /^(and|or|then|join|where|order|group|returning)$/
 const clauseStart = /^(set|values|select|returning|return|;|begin|declare|then|else|loop)$/
 /** Match the tokens that end a `SELECT` or `RETURNING` list, and one of its items. */
 export const listEnd: RegExp = /^(from|into|where|group|having|window|order|limit|offset|fetch|for|union|intersect|except|on|returning)$/
@@ -96,14 +90,7 @@ export const itemEnd: RegExp = new RegExp(`^,$|${listEnd.source}`)
 export function classifyRead(text: SqlText, { first, name }: Pick<ClockRead, 'first' | 'name'>): ClockUse {
   const clause = findClause(text, first)
   const keyword = text.at(clause)
-  if (conditionStart.test(keyword)) {
-    const end = text.find(findAncestor(text, first, clause), conditionEnd)
-    const start =
-      text.at(clause) === 'and' && text.tokens.slice(findClause(text, clause), clause).includes('between')
-        ? findClause(text, clause)
-        : clause
-    return { kind: 'compared', names: listNames(text, start, end) }
-  }
+  if (conditionStart.test(keyword)) return { kind: 'compared' }
   const listStart = keyword === 'values' ? findAncestor(text, first, clause) + 1 : clause + 1
   const items = /^(set|values|select|returning)$/.test(keyword) ? text.listItems(listStart, first) : [listStart]
   const start = items.at(-1) as number
@@ -118,28 +105,24 @@ export function classifyRead(text: SqlText, { first, name }: Pick<ClockRead, 'fi
     /^(age|timediff)$/.test(name) ||
     (/^(select|returning|return)$/.test(keyword) &&
       tokens.some((token, i) => token === '-' && !/^(interval|[\d'])/.test(tokens[i + 1] ?? '')))
-  if (isAge || tokens.some(isComparison)) return { kind: 'compared', names: listNames(text, start, end) }
+  if (isAge || tokens.some(isComparison)) return { kind: 'compared' }
 
   const statement = text.findStatement(first)
   const verb = text.tokens.findLastIndex(
     (token, i) => i >= statement && i < clause && /^(insert|update)$/.test(token) && text.at(i - 1) !== 'do',
   )
-  const target = verb < 0 ? undefined : readTarget(text, verb)
-  if (keyword === 'set')
-    return { kind: 'stored', table: target?.table, column: text.at(start) === '(' ? undefined : text.nameAt(text.find(start, /^=$/) - 1) }
-  if (target !== undefined && keyword !== 'returning') {
-    const isRow = text.parents[clause] === text.parents[verb]
-    return { kind: 'stored', table: target.table, column: isRow ? target.columns?.[items.length - 1] : undefined }
-  }
+  const isNested = (text.parents[clause] ?? -1) !== (verb < 0 ? -1 : text.parents[verb])
+  if (isNested || (/^(select|set)$/.test(keyword) && text.find(clause + 1, /^from$/) < first)) return { kind: 'compared' }
+  if (keyword === 'set' || (verb >= 0 && keyword !== 'returning')) return { kind: 'stored' }
   const into = keyword === 'select' ? text.find(clause + 1, /^into$/) : -1
-  const isAssignment = /^(;|begin|declare|then|else|loop)$/.test(keyword)
+  const isAssignment = /^(|;|begin|declare|then|else|loop)$/.test(keyword)
   const assigned = isAssignment
     ? start
     : text.at(into) === 'into'
       ? text.listItems(into + 1, text.find(into + 1, /^from$/))[items.length - 1]
       : undefined
   if (assigned === undefined) return { kind: 'returned' }
-  if (text.at(assigned) === 'new') return { kind: 'stored', table: undefined, column: text.nameAt(assigned + 2) }
+  if (text.at(assigned) === 'new') return { kind: 'stored' }
   return { kind: 'assigned', variable: text.nameAt(assigned) }
 }
 
@@ -182,8 +165,4 @@ function findAncestor(text: SqlText, from: number, sibling: number): number {
   let i = from
   while (i >= 0 && text.parents[i] !== text.parents[sibling]) i = text.parents[i] as number
   return i
-}
-
-export function listNames(text: SqlText, start: number = 0, end: number = text.tokens.length): string[] {
-  return text.tokens.slice(Math.max(0, start), end).flatMap((token) => (/^["\p{L}_]/u.test(token) ? token.replace(/^"/, '') : []))
 }

@@ -24,6 +24,8 @@ export interface ShiftContext {
   readonly leadMs: number
   /** The lead at the start of the transaction, which PostgreSQL's `now()` returns. */
   readonly transactionLeadMs: number
+  /** Whether it is unknown if the functions of PostgreSQL add the lead themselves, as they do after `installVirtualClock`. */
+  readonly isClockUnknown?: boolean
   /** Returns the columns of a table, or `undefined` if it is not certain which table the name denotes. */
   readonly findDefaults: (schema: string | undefined, table: string) => ColumnDefaults | undefined
 }
@@ -72,11 +74,14 @@ function shiftRead(text: SqlText, read: ClockRead, context: ShiftContext): Edit[
   return context.dialect === 'sqlite' ? shiftSqliteRead(text, read, context.leadMs) : shiftPostgresRead(text, read, context)
 }
 
-function shiftPostgresRead(text: SqlText, { first, last, name }: ClockRead, { leadMs, transactionLeadMs }: ShiftContext): Edit[] {
+function shiftPostgresRead(text: SqlText, { first, last, name }: ClockRead, context: ShiftContext): Edit[] {
+  const { leadMs, transactionLeadMs, isClockUnknown } = context
+  // The keyword always has the real time.
+  const correction = isClockUnknown ? ' + (current_timestamp - pg_catalog.now())' : ''
   const isPresent = /^(statement|clock)_/.test(name)
   const [start, end] = [text.starts[first] as number, text.ends[last] as number]
   const precision = Object.hasOwn(postgresClockTypes, name) ? text.sql.slice(text.ends[first], end) : ''
-  const sum = `pg_catalog.${isPresent ? name : 'now'}() + interval '${(isPresent ? leadMs : transactionLeadMs) / 1000} seconds'`
+  const sum = `pg_catalog.${isPresent ? name : 'now'}()${correction} + interval '${(isPresent ? leadMs : transactionLeadMs) / 1000} seconds'`
   const edit: Edit = [start, end, `cast(${sum} as ${postgresClockTypes[name] ?? 'timestamptz'}${precision})`]
   const clause = findClause(text, first)
   const item = /^(select|returning)$/.test(text.at(clause)) ? findItem(text, clause, first) : undefined

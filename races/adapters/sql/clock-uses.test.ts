@@ -21,23 +21,27 @@ it.each([
   "begin execute 'delete from jobs where until < now()'; end",
   "select * from jobs where until < 'now'::timestamptz",
   "select * from jobs where until <= 'now'",
+  'with clock as (select now() as ts) select until < ts from jobs, clock',
+  'update jobs set owner = 1 from (select now() as ts) clock where until < ts',
+  'select owner from jobs, now() ts where until < ts',
+  'as_of timestamptz default now(); select until < as_of from jobs',
 ])('finds the comparison in %s', (code) => {
   expect(inspect(code).obstacle).toBe('it')
 })
 
 it.each([
-  ['begin new.updated_at := now(); return new; end', undefined, 'updated_at'],
-  ['begin if new.a <> old.a then new.updated_at = now(); end if; end', undefined, 'updated_at'],
-  ["update jobs set a = 1, until = now() + interval '5s' where id > 1", 'jobs', 'until'],
-  ['update jobs set done_at = case when a > 1 then now() end', 'jobs', 'done_at'],
-  ["insert into audit (op, at) values (data ->> 'op', now())", 'audit', 'at'],
-  ["update jobs set seen = 'NOW()'", 'jobs', 'seen'],
-  ['insert into audit select now(), new.*', 'audit', undefined],
-  ['insert into jobs values (1) on conflict (id) do update set seen = now()', 'jobs', 'seen'],
-  ['create function pg_temp.f() as $f$ begin insert into jobs (seen) values (now()); end $f$; select pg_temp.f()', 'jobs', 'seen'],
-  ['declare t timestamptz := now(); begin update jobs set seen = t; end', 'jobs', 'seen'],
-])('knows that %s only stores a reading', (code, table, column) => {
-  expect(inspect(code)).toMatchObject({ compares: false, stamped: [{ table, column }] })
+  'begin new.updated_at := now(); return new; end',
+  'begin if new.a <> old.a then new.updated_at = now(); end if; end',
+  "update jobs set a = 1, until = now() + interval '5s' where id > 1",
+  'update jobs set done_at = case when a > 1 then now() end',
+  "insert into audit (op, at) values (data ->> 'op', now())",
+  "update jobs set seen = 'NOW()'",
+  'insert into audit select now(), new.*',
+  'insert into jobs values (1) on conflict (id) do update set seen = now()',
+  'create function pg_temp.f() as $f$ begin insert into jobs (seen) values (now()); end $f$; select pg_temp.f()',
+  'declare t timestamptz := now(); begin update jobs set seen = t; end',
+])('knows that %s only stores a reading', (code) => {
+  expect(inspect(code)).toMatchObject({ compares: false, storesReading: true })
 })
 
 it.each([
@@ -46,7 +50,9 @@ it.each([
   'select t.current_date, app.now(), age(a, b), again() from t',
 ])('finds no reading in %s', (code) => expect(inspect(code).reads).toBe(false))
 
-it('lists only the names in the condition that has the reading', () => {
-  const sql = 'with due as (select id from jobs where (until < now()) for update) update jobs set seen = 1'
-  expect(new ClockAnalysis('postgres', undefined).inspect(sql).comparedNames).toEqual(['where', 'until', 'now', 'for', 'update'])
+it('takes only keywords and strings for real readings if the functions are virtual', () => {
+  const obstacleOf = (now: string) =>
+    new ClockAnalysis('postgres', undefined, true).inspect(`delete from jobs where until < ${now}`, 'it').obstacle
+  expect(['now()', 'clock_timestamp()', '"current_date"()'].map(obstacleOf)).toEqual([undefined, undefined, undefined])
+  expect(['current_timestamp', "'now'"].map(obstacleOf)).toEqual(['it', 'it'])
 })

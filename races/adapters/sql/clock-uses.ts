@@ -1,7 +1,7 @@
 /** Determines what a statement does with the clock, by itself and through the functions, views, triggers and defaults that it uses. */
 
 import { getOrMake } from '../../../core/get-or-make.ts'
-import { type ClockColumn, type ClockRead, classifyRead, listClockReads, listNames, readTarget } from './clock-reads.ts'
+import { type ClockColumn, type ClockRead, classifyRead, listClockReads, postgresClockTypes, readTarget, timeWord } from './clock-reads.ts'
 import type { ColumnDefaults } from './clock-shift.ts'
 import { type ClockDialect, SqlText } from './sql-text.ts'
 
@@ -17,6 +17,8 @@ export interface ClockTable {
 
 /** Finds the objects with a lowercase name, in all schemas. */
 export interface ClockSchema {
+  /** Whether the database has the functions of `installVirtualClock`. */
+  readonly hasVirtualClock?: boolean
   findTables(name: string): readonly ClockTable[]
   listFunctionSources(name: string): readonly string[]
 }
@@ -26,14 +28,12 @@ export interface ClockUses {
   /** Whether anything reads the clock, and whether anything compares with it. */
   reads: boolean
   compares: boolean
-  /** The names in the conditions that compare with a movable reading. */
-  readonly comparedNames: string[]
   /** Something that compares with a reading which gets no lead, as a noun phrase. */
   obstacle: string | undefined
   /** Whether the code returns a reading that gets no lead. */
   returnsReading: boolean
-  /** The columns that store a reading which gets no lead. */
-  readonly stamped: ClockColumn[]
+  /** Whether the code stores such a reading. */
+  storesReading: boolean
   /** The columns whose defaults read the clock, in the tables to which the text adds rows. */
   readonly defaulted: ClockColumn[]
 }
@@ -42,8 +42,11 @@ export class ClockAnalysis {
   readonly #dialect: ClockDialect
   readonly #schema: ClockSchema | undefined
   readonly #known: Map<string, ClockUses> = new Map()
+  readonly #areFunctionsVirtual: boolean
 
-  constructor(dialect: ClockDialect, schema: ClockSchema | undefined) {
+  /** @param areFunctionsVirtual whether the clock's functions have a lead in stored code too. Keywords and strings never have. */
+  constructor(dialect: ClockDialect, schema: ClockSchema | undefined, areFunctionsVirtual = false) {
+    this.#areFunctionsVirtual = areFunctionsVirtual
     this.#dialect = dialect
     this.#schema = schema
   }
@@ -58,10 +61,9 @@ export class ClockAnalysis {
       text,
       reads: false,
       compares: false,
-      comparedNames: [],
       obstacle: undefined,
       returnsReading: false,
-      stamped: [],
+      storesReading: false,
       defaulted: [],
     }
     // Recursive code finds this entry.
@@ -70,7 +72,9 @@ export class ClockAnalysis {
     for (const read of listClockReads(text, this.#dialect, isClockFunction)) {
       const isDefinition =
         /^(create|alter|comment)$/.test(text.at(text.findStatement(read.first))) && !/^(view|trigger)s? /.test(fixedBy ?? '')
-      if (isDefinition) continue
+      const isVirtual =
+        this.#areFunctionsVirtual && !(read.name in postgresClockTypes || timeWord.test(read.name) || isClockFunction(read.name))
+      if (isDefinition || (isVirtual && (fixedBy !== undefined || !read.isMovable))) continue
       // The clock of a MySQL session also applies to stored code.
       const owner = (this.#dialect === 'mysql' ? undefined : fixedBy) ?? (text.at(0) === 'prepare' ? 'PREPARE' : undefined)
       this.#addRead(uses, read, owner ?? (read.isMovable ? undefined : text.sql.slice(text.starts[read.first], text.ends[read.last])))
@@ -80,15 +84,10 @@ export class ClockAnalysis {
   }
 
   /** Returns the columns of a table whose defaults read the clock. */
-  listDefaulted({ name: table, columns }: ClockTable): ClockColumn[] {
+  #listDefaulted({ name: table, columns }: ClockTable): ClockColumn[] {
     return columns.flatMap(({ name: column, expression }) =>
-      expression !== null && this.inspect(`select ${expression}`).reads ? { table, column } : [],
+      expression !== null && this.inspect(`select ${expression}`, 'a default').reads ? { table, column } : [],
     )
-  }
-
-  /** Returns the columns of a table that the database fills from its clock. */
-  listStamped(table: ClockTable): ClockColumn[] {
-    return [...this.listDefaulted(table), ...this.#inspectTriggers(table).stamped]
   }
 
   #addRead(
@@ -100,12 +99,11 @@ export class ClockAnalysis {
     const use = classifyRead(uses.text, read)
     uses.reads = true
     uses.compares ||= use.kind === 'compared'
-    if (use.kind === 'compared' && fixedBy === undefined) uses.comparedNames.push(...use.names)
     if (fixedBy === undefined) return
     if (use.kind === 'compared') uses.obstacle ??= fixedBy
-    else if (use.kind === 'stored') uses.stamped.push(use)
-    else if (use.kind === 'returned') uses.returnsReading = true
-    else if (!variables.has(use.variable)) {
+    uses.storesReading ||= use.kind === 'stored'
+    uses.returnsReading ||= use.kind === 'returned'
+    if (use.kind === 'assigned' && !variables.has(use.variable)) {
       variables.add(use.variable)
       for (let i = read.last + 1; i < uses.text.tokens.length; i++)
         if (uses.text.nameAt(i) === use.variable) this.#addRead(uses, { first: i, last: i, name: '' }, fixedBy, variables)
@@ -115,36 +113,33 @@ export class ClockAnalysis {
   /** Adds the uses of the code that a text runs. */
   #addCode(uses: ClockUses, fixedBy: string | undefined): void {
     const { text } = uses
-    const add = (code: ClockUses, table?: string): void => {
+    const add = (code: ClockUses): void => {
       uses.reads ||= code.reads
       uses.compares ||= code.compares
       uses.obstacle ??= code.obstacle
-      for (const one of [...code.stamped, ...code.defaulted]) uses.stamped.push({ table: one.table ?? table, column: one.column })
+      uses.storesReading ||= code.storesReading || code.defaulted.length > 0
     }
     const findTables = (name: string): readonly ClockTable[] => this.#schema?.findTables(name.toLowerCase()) ?? []
-    for (const table of [...new Set(listNames(text))].flatMap(findTables)) add(this.inspect(table.readCode, `view or policy ${table.name}`))
+    const names = new Set(text.tokens.map((_, i) => text.nameAt(i)))
+    for (const table of [...names].flatMap(findTables)) add(this.inspect(table.readCode, `view or policy ${table.name}`))
     // Sequelize's `findOrCreate` defines, calls and drops a function in one request.
     const block = text.at(0) === 'do' ? 'a DO block' : text.tokens.includes('pg_temp') ? 'a temporary function' : undefined
     const runsLiterals = block !== undefined || (fixedBy !== undefined && text.tokens.includes('execute'))
     const reset = text.tokens.flatMap((token, i) => (token === 'default' && text.at(i - 1) === '=' ? text.nameAt(i - 2) : []))
     for (const [i, token] of text.tokens.entries()) {
       if (text.at(i + 1) === '(') for (const code of this.#inspectFunctions(text.nameAt(i))) add(code)
-      if (token === 'moddatetime') uses.stamped.push({ table: undefined, column: text.nameAt(i + 2) })
+      uses.storesReading ||= token === 'moddatetime'
       const literal = runsLiterals ? /^(?:e?'(.*)'|(\$\w*\$)(.*)\2)$/is.exec(token) : null
       if (literal !== null) add(this.inspect(literal[3] ?? literal[1]?.replaceAll("''", "'") ?? '', fixedBy ?? block))
       if (!/^(insert|replace|update|delete|merge|copy)$/.test(token) || /^(for|key|do)$/.test(text.at(i - 1))) continue
       for (const table of findTables(readTarget(text, i).table)) {
-        add(this.#inspectTriggers(table), table.name)
-        const defaulted = token === 'delete' ? [] : this.listDefaulted(table)
+        add(this.inspect(table.writeCode, `triggers or checks of table ${table.name}`))
+        const defaulted = token === 'delete' ? [] : this.#listDefaulted(table)
         if (token !== 'update') uses.defaulted.push(...defaulted)
-        uses.stamped.push(...defaulted.filter(({ column = '' }) => reset.includes(column)))
+        uses.storesReading ||= defaulted.some(({ column }) => reset.includes(column))
       }
     }
-    uses.reads ||= uses.defaulted.length + uses.stamped.length > 0
-  }
-
-  #inspectTriggers({ name, writeCode }: ClockTable): ClockUses {
-    return this.inspect(writeCode, `triggers or checks of table ${name}`)
+    uses.reads ||= uses.defaulted.length > 0 || uses.storesReading
   }
 
   #inspectFunctions(name: string): ClockUses[] {
@@ -152,8 +147,11 @@ export class ClockAnalysis {
   }
 }
 
-const analyses = new WeakMap<ClockSchema, ClockAnalysis>()
+const analyses = { real: new WeakMap<ClockSchema, ClockAnalysis>(), virtual: new WeakMap<ClockSchema, ClockAnalysis>() }
 
-export function findClockAnalysis(dialect: ClockDialect, schema: ClockSchema | undefined): ClockAnalysis {
-  return schema === undefined ? new ClockAnalysis(dialect, schema) : getOrMake(analyses, schema, () => new ClockAnalysis(dialect, schema))
+/** @param getsLead whether the statements are sent with a lead, which a virtual clock in the database then passes on to stored code */
+export function findClockAnalysis(dialect: ClockDialect, schema: ClockSchema | undefined, getsLead = false): ClockAnalysis {
+  if (schema === undefined) return new ClockAnalysis(dialect, schema)
+  const isVirtual = getsLead && schema.hasVirtualClock === true
+  return getOrMake(analyses[isVirtual ? 'virtual' : 'real'], schema, () => new ClockAnalysis(dialect, schema, isVirtual))
 }

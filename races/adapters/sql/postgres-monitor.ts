@@ -1,4 +1,5 @@
 /** The adapter's own queries to PostgreSQL. */
+import { isLeadFunction } from '../../../servers/relay/postgres/virtual-catalog.ts'
 import { type IdGenerator, type QualifiedName, SqlCatalog, type SqlObject, type SqlRelation } from './catalog.ts'
 import type { RunningStatement, SideConnection, SqlMonitor, SqlViewpoint, TableChanges, TableSlice } from './database.ts'
 import { PostgresRows } from './postgres-rows.ts'
@@ -66,7 +67,7 @@ const listDependencies = (catalog: string, id: string): string =>
  * the user's that the tree calls. The numbers are the OIDs of `now()` and its kin.
  */
 const summarizeTree = (tree: string): string =>
-  `(select string_agg('where ' || coalesce(id[1]::oid::regproc::text, 'now') || '();', ' ')
+  `(select string_agg('where ' || coalesce(id[1]::oid::regproc::text || '()', 'current_timestamp') || ';', ' ')
     from regexp_matches(${tree}::text, ':funcid (?:([0-9]{5,})|1299|264[789]) |SQLVALUEFUNCTION :op [0-8] ', 'g') id)`
 
 /** An expression for `SqlRelation.clock`. Without a relation, `pg_get_expr` takes no lock. */
@@ -129,6 +130,7 @@ const catalogQuery = `select set_config('search_path', '', true);
   select schema, name, "hasUnreadableCode", "isStable", concat_ws(' ', prosrc, proconfig, case when prosecdef then 'security definer' end,
     ${listDependencies('pg_proc', 'f.oid')}) as source,
     concat_ws(';', replace(arguments, ', ', ';'), prosrc, ${summarizeTree('tree')}) as "clockSource" from (${userFunctions}) f;
+  select proname from pg_proc where ${isLeadFunction};
   ${settingUsesQuery}`
 
 const insufficientPrivilege = '42501'
@@ -159,11 +161,18 @@ export class PostgresMonitor implements SqlMonitor {
   }
 
   async readCatalog(): Promise<SqlCatalog> {
-    const [, relations, functions, uses] = (await this.#query(catalogQuery)) as [unknown, SqlRelation[], SqlObject[], { code: string }[]]
+    const [, relations, functions, clocks, uses] = (await this.#query(catalogQuery)) as [
+      unknown,
+      SqlRelation[],
+      SqlObject[],
+      object[],
+      { code: string }[],
+    ]
     // The monitor cannot copy a setting whose name it does not know.
     const lacksSettings = uses.some(({ code }) => computedSettingName.test(code))
     return new SqlCatalog(lacksSettings ? relations.map((one) => ({ ...one, allowsBlindWrites: true })) : relations, functions, {
       settingNames: [...new Set(uses.flatMap(({ code }) => listSettingNames(code)))],
+      hasVirtualClock: clocks.length > 0,
     })
   }
 

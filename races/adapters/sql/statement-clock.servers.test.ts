@@ -1,16 +1,16 @@
+import { randomInt, randomUUID } from 'node:crypto'
 import { createRequire } from 'node:module'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { PGlite } from '@electric-sql/pglite'
 import { createClient } from '@libsql/client'
 import { drizzle } from 'drizzle-orm/node-postgres'
 import { pgTable, timestamp } from 'drizzle-orm/pg-core'
-import Libsql from 'libsql'
 import mariadb from 'mariadb'
 import mysql from 'mysql2/promise'
 import pg from 'pg'
 import postgres from 'postgres'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { checkRaces, controlled } from '../../../api/races.ts'
+import { checkRaces, controlled, installVirtualClock } from '../../../api/races.ts'
 import { mariadbSkipNote, startTestMariadb } from '../../testing/mariadb.ts'
 import { raceOf } from '../../testing/outcomes.ts'
 import { postgresSkipNote, startTestPostgres } from '../../testing/postgres.ts'
@@ -184,7 +184,9 @@ describe.skipIf(postgresSkipNote !== '')(`the stored code of PostgreSQL${postgre
     ['select * from beats where ends_at < wall()', 'wall()'],
     ['insert into guarded values (now())', 'triggers or checks of table guarded'],
   ])('has a gap if %s follows a sleep, and only then', async (sql, obstacle) => {
-    await expect(search(sql)).rejects.toThrow(`because of ${obstacle}: ${sql}. Test it with checkCluster`)
+    await expect(search(sql)).rejects.toThrow(
+      `because of ${obstacle}: ${sql}. On a disposable PostgreSQL database, call installVirtualClock`,
+    )
     for (const sleepMs of [0, 20]) expect(await search(sql, sleepMs)).toMatchObject({ exhausted: true })
   })
 
@@ -198,8 +200,8 @@ describe.skipIf(postgresSkipNote !== '')(`the stored code of PostgreSQL${postgre
       await pool.query('update beats set n = 1')
       return (await pool.query("select 1 from beats where seen_at < now() - interval '30 seconds'")).rowCount
     }
-    const result = await checkRaces({ setup, calls: { beat }, check: (_, { beat }) => beat === 0, accept: ['real-clock'] })
-    expect(result).toMatchObject({ exhausted: false, gaps: [{ name: 'real-clock', cause: expect.stringContaining('column seen_at') }] })
+    const search = checkRaces({ setup, calls: { beat }, check: (_, { beat }) => beat === 0 })
+    await expect(search).rejects.toThrow(/^checkRaces: inconclusive.*real-clock.*update beats set n = 1/s)
   })
 
   it("has a gap if 'now' is a parameter that is compared, or stored and then compared", async () => {
@@ -216,55 +218,75 @@ describe.skipIf(postgresSkipNote !== '')(`the stored code of PostgreSQL${postgre
       })
     const stamp = 'update beats set ends_at = $1'
     await expect(searchWith('delete from beats where ends_at <= $1')).rejects.toThrow(/real-clock.*because of 'now'/s)
-    await expect(searchWith(stamp, 'delete from beats where ends_at < now()')).rejects.toThrow(/real-clock.*column ends_at/s)
+    await expect(searchWith(stamp, "delete from beats where ends_at < now() - interval '30s'")).rejects.toThrow(/real-clock.*set ends_at/s)
     expect(await searchWith(stamp, 'select from beats where n::text = $1')).toMatchObject({ exhausted: true })
   })
 
-  it("has a gap if the application compares a trigger's time with its own, but not if it passes that time on", async () => {
-    type Row = { seen_at: Date }
-    const searchWith = (use: (row: Row) => unknown, sql = 'update beats set n = 1 returning *') =>
-      checkRaces({
-        setup,
-        calls: { a: () => sleep(60_000).then(() => pool.query(sql).then(({ rows }) => use(rows[0]))) },
+  describe("with a trigger's time that the application reads after a sleep", () => {
+    const beats = pgTable('beats', { seenAt: timestamp('seen_at', { withTimezone: true }) })
+    const readWith = (sql: string) => async (): Promise<Date> => Object.values((await pool.query(sql)).rows[0])[0] as Date
+    const readPlainly = readWith('select seen_at from beats')
+    const reapIfStale = async (seenAt: Date) => void (Date.now() - Number(seenAt) > 30_000 && (await pool.query('delete from beats')))
+    const beat = (read: () => Promise<Date>, use: (seenAt: Date) => unknown) => () =>
+      sleep(60_000).then(() => pool.query('update beats set n = 1').then(read).then(use))
+
+    it.each<[string, () => Promise<Date>]>([
+      ['its column', readPlainly],
+      ['an alias', readWith('select seen_at as pulse from beats')],
+      ['an aggregate', readWith('select max(seen_at) from beats')],
+      ['a number', readWith('select 1000 * extract(epoch from seen_at) from beats')],
+      ["an ORM's copy", async () => (await drizzle(pool).select().from(beats))[0]?.seenAt as Date],
+    ])('has a gap if the calls depend on it as %s, but not if they pass it on', async (_, read) => {
+      await expect(checkRaces({ setup, calls: { a: beat(read, reapIfStale) } })).rejects.toThrow(/real-clock.*on which the calls depend/s)
+      const passOn = (seenAt: Date) => ({ seenAt, at: Date.now(), id: randomUUID(), isYoung: Date.now() - Number(seenAt) < 3_600_000 })
+      expect(await checkRaces({ setup, calls: { a: beat(read, passOn) } })).toMatchObject({ exhausted: true })
+    })
+
+    it('has that gap in a search of operations too', async () => {
+      const searchWith = (use: (seenAt: Date) => unknown) =>
+        checkRaces({ setup, operations: { beat: beat(readPlainly, use) }, schedules: 5 })
+      await expect(searchWith(reapIfStale)).rejects.toThrow(/real-clock.*on which the calls depend/s)
+      expect(await searchWith(() => {})).toMatchObject({ gaps: [] })
+    })
+
+    it('has no gap for a random result, or for a deadline that setup has computed from the date', async () => {
+      const result = await checkRaces({
+        setup: () => setup().then(() => Date.now() + 30_000),
+        calls: {
+          a: (deadline) => beat(readPlainly, () => pool.query('select $1::bool, $2::int', [Date.now() > deadline, randomInt(1e6)]))(),
+        },
         check: () => true,
       })
-    const isStale = (row: Row) => Date.now() - Number(row.seen_at) > 30_000
-    for (const use of [isStale, (row: Row) => row.seen_at.getTime() < Date.now()])
-      await expect(searchWith(use)).rejects.toThrow(/real-clock.*column seen_at, which the application compares/s)
-    for (const use of [(row: Row) => JSON.stringify({ row, at: Date.now() }), (row: Row) => row.seen_at.getTime()])
-      expect(await searchWith(use)).toMatchObject({ exhausted: true })
-    expect(await searchWith(isStale, 'select * from beats')).toMatchObject({ exhausted: true })
-    vi.useFakeTimers({ toFake: ['Date'], now: Date.UTC(2024, 0, 1) })
-    await expect(searchWith(isStale, 'select * from beats').finally(vi.useRealTimers)).rejects.toThrow(/has mocked Date.*column seen_at/)
-  })
+      expect(result).toMatchObject({ exhausted: true })
+    })
 
-  it("has that gap with an ORM's copy of the time, an alias, and postgres.js", async () => {
-    const beats = pgTable('beats', { seenAt: timestamp('seen_at', { withTimezone: true }) })
-    const sql = postgres(postgresServer?.url as string, { max: 2 })
-    onTestFinished(() => sql.end())
-    for (const read of [
-      async () => (await drizzle(pool).select().from(beats))[0]?.seenAt,
-      async () => new Date((await pool.query('select seen_at as "Beat_seenAt" from beats')).rows[0].Beat_seenAt),
-      async () => (await sql`select * from beats`)[0]?.['seen_at'],
-      async () => (await sql`select n, seen_at from beats`.values())[0]?.[1],
-    ]) {
-      const searchWith = (use: (seenAt: Date) => unknown) => {
-        const a = () => sleep(60_000).then(() => pool.query('update beats set n = 1').then(read).then(use))
-        return checkRaces({ setup, calls: { a }, check: () => true })
+    it('still reports a race on which the time has no effect', async () => {
+      const increment = async () => {
+        await sleep(60_000)
+        await pool.query('update beats set n = $1', [(await pool.query('select * from beats')).rows[0].n + 1])
       }
-      await expect(searchWith((seenAt) => Date.now() - seenAt.getTime())).rejects.toThrow(/real-clock.*column seen_at, which/s)
-      expect(await searchWith((seenAt) => JSON.stringify([seenAt, Date.now()]))).toMatchObject({ exhausted: true })
-    }
+      await raceOf(checkRaces({ setup, calls: { a: increment, b: increment } }))
+    })
+
+    it.each([2024, 2099])('has the gap under a date in %i only if the calls depend on the time', async (year) => {
+      vi.useFakeTimers({ toFake: ['Date'], now: Date.UTC(year, 0, 1) })
+      onTestFinished(() => void vi.useRealTimers())
+      const searchWith = (use: (seenAt: Date) => unknown) => checkRaces({ setup, calls: { a: beat(readPlainly, use) } })
+      await expect(searchWith((seenAt) => Math.abs(Date.now() - Number(seenAt)) < 30_000)).rejects.toThrow(/real-clock.*has mocked Date/s)
+      expect(await searchWith(() => 'done')).toMatchObject({ exhausted: true })
+    })
   })
 
-  it('names the real clock when a test fails because a lease has not ended', async () => {
+  it('has the gap in place of a failure that the real clock may have caused, unless the gap is accepted', async () => {
     const work = () =>
       pool
         .query("update beats set ends_at = now() + '5s'")
         .then(() => sleep(6000))
         .then(() => pool.query('select reap()'))
     const check = async () => (await pool.query('select * from beats')).rowCount === 0
-    await expect(checkRaces({ setup, calls: { work }, check })).rejects.toThrow(/note: Virtual time has passed.*function reap/)
+    await expect(checkRaces({ setup, calls: { work }, check })).rejects.toThrow(/^checkRaces: inconclusive.*function reap/s)
+    const accepted = checkRaces({ setup, calls: { work }, check, accept: ['real-clock'] })
+    await expect(accepted).rejects.toThrow(/without concurrency.*note: Virtual time has passed.*function reap/s)
   })
 
   it('has a gap and no false alarm if only check reads the real clock', async () => {
@@ -278,7 +300,7 @@ describe.skipIf(postgresSkipNote !== '')(`the stored code of PostgreSQL${postgre
   it('has a gap if an update restores a default that is then compared', async () => {
     await pool.query('create table pings (at timestamptz default now())')
     const sql = "update pings set at = default; delete from pings where at < now() - interval '1s'"
-    await expect(search(sql)).rejects.toThrow('column at')
+    await expect(search(`insert into pings values (null); ${sql}`)).rejects.toThrow('the gap real-clock')
   })
 
   it("does not let a poller's waits age the time that a trigger has stored", async () => {
@@ -338,9 +360,15 @@ describe.skipIf(postgresSkipNote !== '')(`the stored code of PostgreSQL${postgre
     await expect(checkRaces({ setup, calls: { work }, check: () => true }).finally(vi.useRealTimers)).rejects.toThrow('has mocked Date')
   })
 
-  it('names the real clock in a report of operations', async () => {
-    const expire = () => sleep(6000).then(() => pool.query('select reap()').then(() => {}))
-    await expect(checkRaces({ setup, operations: { expire }, check: () => false, schedules: 5 })).rejects.toThrow(/check.*function reap/s)
+  it('has the gap in place of a finding of operations', async () => {
+    const expire = async () => {
+      await pool.query("update beats set ends_at = now() + '5s'")
+      await sleep(6000).then(() => pool.query('select reap()'))
+    }
+    const check = async () => (await pool.query('select from beats where ends_at is not null')).rowCount === 0
+    await expect(checkRaces({ setup, operations: { expire }, check, schedules: 5 })).rejects.toThrow(
+      /^checkRaces: inconclusive.*function reap/s,
+    )
   })
 
   it('keeps now() constant within a transaction', async () => {
@@ -371,73 +399,140 @@ describe.skipIf(postgresSkipNote !== '')(`the stored code of PostgreSQL${postgre
   })
 })
 
-it('has a gap if a synchronous SQLite client compares with the clock after a sleep', async () => {
-  const database = new Libsql(':memory:')
-  database.exec(createTable('text'))
-  const search = (sql: string) =>
-    checkRaces({ setup: () => {}, calls: { a: () => sleep(6000).then(() => database.prepare(sql).run()) }, check: () => true })
-  await expect(search("delete from jobs where ends_at < datetime('now')")).rejects.toThrow(/real-clock.*synchronous/s)
-  expect(await search("update jobs set seen_at = datetime('now')")).toMatchObject({ exhausted: true })
+/** Ways in which stored code reads the clock: a schema, a statement that records the time, and one that tells whether 30 s have passed. */
+const isOld = (now: string) => `at < ${now} - interval '30 s'`
+const stamp = 'insert into lease values (1, now())'
+const storedForms: Record<string, readonly [schema: string, take: string, ask: string]> = {
+  'a trigger': [
+    `create function touch() returns trigger language plpgsql as 'begin new.at = current_timestamp; return new; end';
+      create trigger touch before insert on lease for each row execute function touch()`,
+    'insert into lease values (1)',
+    `select ${isOld('current_timestamp')} as old from lease`,
+  ],
+  'a view': [`create view aged as select ${isOld('now()')} as old from lease`, stamp, 'select old from aged'],
+  'a subquery of a function': [
+    `create function aged() returns bool language sql as $$ with c as (select clock_timestamp() as ts) select ${isOld('ts')} from lease, c $$`,
+    stamp,
+    'select aged() as old',
+  ],
+  'a default that a function uses': [
+    `alter table lease alter at set default now(); create function take() returns void language sql as 'insert into lease values (1)'`,
+    'select take()',
+    `select ${isOld('now()')} as old from lease`,
+  ],
+}
+
+/** Requires that a lease is young at once, and old after a minute. */
+async function checkLease(query: (sql: string) => Promise<readonly unknown[]>, take: string, ask: string): Promise<void> {
+  async function hold() {
+    await sleep(3_600_000)
+    await query(take)
+    const early = await query(ask)
+    await sleep(60_000)
+    return [...early, ...(await query(ask))]
+  }
+  const result = await checkRaces({
+    setup: () => query('delete from lease'),
+    calls: { hold },
+    check: (_, { hold }) => expect(hold).toEqual([{ old: false }, { old: true }]),
+  })
+  expect(result).toMatchObject({ exhausted: true, gaps: [] })
+}
+
+const createLease = 'drop schema public cascade; create schema public; create table lease (id int, at timestamptz);'
+
+describe('the stored code of PGlite', () => {
+  let database: PGlite
+  beforeAll(() => {
+    database = new PGlite()
+  })
+  afterAll(() => database.close())
+
+  it.each(Object.entries(storedForms))('follows virtual time in %s', async (_, [schema, take, ask]) => {
+    await database.exec(createLease + schema)
+    await checkLease(async (sql) => (await database.query(sql)).rows, take, ask)
+  })
 })
 
-describe('the times that SQLite stores from its real clock', () => {
-  type Row = { beat: number; locked_at: string; created_at: number; updated_at: string; ends_at: string }
-  const readRecord = (database: Libsql.Database, column: string) =>
-    database.prepare(`select ${column} from leases`).all()[0] as { inserted_at: number; modified_at: string }
-  const schema = `create table leases (beat int, locked_at text, ends_at text, created_at int default (unixepoch()), updated_at text,
-      inserted_at int default (unixepoch()), modified_at text default current_timestamp);
-    create trigger touch after insert on leases begin update leases set updated_at = current_timestamp; end`
+describe.skipIf(postgresSkipNote !== '')(`installVirtualClock${postgresSkipNote}`, () => {
+  let url: string
+  let pool: pg.Pool
+  const query = async (sql: string) => (await pool.query(sql)).rows
+  beforeAll(async () => {
+    const admin = new pg.Pool({ connectionString: postgresServer?.url })
+    await admin.query('create role guest login').then(() => admin.query('create database disposable'))
+    await admin.end()
+    url = new URL('/disposable', postgresServer?.url).href
+    pool = new pg.Pool({ connectionString: url })
+  })
+  afterAll(() => pool.end())
 
-  function search(use: (row: Row, database: Libsql.Database) => unknown, sleepMs = 60_000) {
-    const database = new Libsql(':memory:')
-    database.exec(schema)
-    async function a() {
-      const endsAt = new Date().toISOString()
-      await sleep(sleepMs)
-      database.prepare("insert into leases (beat, locked_at, ends_at) values (unixepoch(), datetime('now'), ?)").run(endsAt)
-      use(database.prepare('select locked_at, ends_at, created_at, updated_at from leases').get() as Row, database)
-    }
-    return checkRaces({ setup: () => void database.exec('delete from leases'), calls: { a }, check: () => true, separate: true })
-  }
-
-  it.each<[string, Parameters<typeof search>[0]]>([
-    ['text', (row) => Date.now() - Date.parse(`${row.locked_at}Z`)],
-    ["a trigger's text", (row) => new Date(`${row.updated_at}Z`) < new Date()],
-    ['a number in a date', (row) => Date.now() - new Date(1000 * row.created_at).getTime()],
-    ['a number', (_, database) => Date.now() / 1000 - (database.prepare('select beat from leases').get() as Row).beat],
-    [
-      'an array',
-      (_, database) => Date.now() / 1000 - Number((database.prepare('select beat from leases').raw().all() as number[][])[0]?.[0]),
-    ],
-    [
-      'a number that is named like a record',
-      (_, database) => {
-        const row = readRecord(database, 'inserted_at')
-        return Date.now() / 1000 - row.inserted_at
-      },
-    ],
-    ['a string', (_, database) => readRecord(database, 'modified_at').modified_at < new Date().toISOString()],
-    ['a parameter', (_, database) => database.prepare('select 1 from leases where beat < ?').all(Date.now() / 1000 - 30)],
-  ])('are a gap if the application compares them as %s after a sleep', async (_, use) => {
-    await expect(search(use)).rejects.toThrow('the gap real-clock')
-    expect(await search(use, 20)).toMatchObject({ exhausted: true })
+  it('removes the gap of code that was created and run before it, and leaves the real time outside a search', async () => {
+    await query(
+      `${createLease} ${Object.values(storedForms)
+        .map(([schema]) => schema)
+        .join(';')}`,
+    )
+    await expect(checkLease(query, stamp, 'select old from aged')).rejects.toThrow('call installVirtualClock')
+    await Promise.all([installVirtualClock(url), installVirtualClock(url)])
+    for (const [, take, ask] of Object.values(storedForms)) await checkLease(query, take, ask)
+    expect(await query('select now() = current_timestamp as same')).toEqual([{ same: true }])
   })
 
-  it('are no gap if the application only compares its own times', async () => {
-    expect(await search((row) => [Date.now() - Date.parse(row.ends_at), JSON.stringify(row)])).toMatchObject({ exhausted: true })
+  const moddatetime = [
+    'create extension moddatetime; create trigger touch before update on lease for each row execute function moddatetime(at)',
+    'insert into lease values (1); update lease set id = 2',
+    `select ${isOld('now()')} as old from lease`,
+  ] as const
+  it.each(Object.entries({ ...storedForms, moddatetime }))(
+    'gives virtual time to %s, with pg and postgres.js',
+    async (_, [schema, take, ask]) => {
+      await query(createLease + schema)
+      await installVirtualClock(url)
+      await checkLease(query, take, ask)
+      const sql = postgres(url, { max: 2 })
+      onTestFinished(() => sql.end())
+      await checkLease(async (text) => [...(await sql.unsafe(text, [], { prepare: true }))], take, ask)
+    },
+  )
+
+  it('keeps the gap for a keyword in code that was created after it', async () => {
+    await installVirtualClock(url)
+    await query(`${createLease} create view aged as select ${isOld('current_timestamp')} as old from lease`)
+    await expect(checkLease(query, stamp, 'select old from aged')).rejects.toThrow(/real-clock.*view or policy aged/s)
   })
 
-  it('are a gap with an asynchronous client too', async () => {
-    const client = createClient({ url: ':memory:' })
-    onTestFinished(() => client.close())
-    await client.executeMultiple(schema)
+  it('follows a mocked date in the triggers of setup', async () => {
+    await query(`${createLease} alter table lease add ends_at timestamptz; ${storedForms['a trigger']?.[0]}`)
+    await installVirtualClock(url)
+    vi.useFakeTimers({ toFake: ['Date'], now: Date.UTC(2024, 5, 1) })
+    onTestFinished(() => void vi.useRealTimers())
+    const read = async () => (await query('select at + (ends_at - now()) as at from lease'))[0].at.getUTCFullYear()
+    const setup = () => query('delete from lease').then(() => query('insert into lease (ends_at) values (clock_timestamp())'))
+    expect(await checkRaces({ setup, calls: { read }, check: (_, { read }) => read === 2024 })).toMatchObject({ exhausted: true })
+  })
+
+  it('refuses a URL without a database, and a role that is no superuser', async () => {
+    for (const given of [undefined, pool, new URL('/', url).href])
+      await expect(installVirtualClock(given as string)).rejects.toThrow('give a URL that names')
+    await expect(installVirtualClock(Object.assign(new URL(url), { username: 'guest' }).href)).rejects.toThrow('guest is not a superuser')
+  })
+})
+
+it("has a gap if the calls depend on the time of a trigger of @libsql/client's database", async () => {
+  const client = createClient({ url: ':memory:' })
+  onTestFinished(() => client.close())
+  await client.executeMultiple(`create table leases (beat int, updated_at text);
+    create trigger touch after insert on leases begin update leases set updated_at = current_timestamp; end`)
+  const search = (limitMs: number) => {
     async function a() {
       await sleep(60_000)
       await client.execute('insert into leases (beat) values (0)')
       const { rows } = await client.execute('select updated_at from leases')
-      return Date.now() - Date.parse(`${rows[0]?.['updated_at']}Z`) > 30_000
+      return Date.now() - Date.parse(`${rows[0]?.['updated_at']}Z`) > limitMs
     }
-    const setup = () => client.execute('delete from leases')
-    await expect(checkRaces({ setup, calls: { a }, check: () => true })).rejects.toThrow(/real-clock.*column updated_at, which/s)
-  })
+    return checkRaces({ setup: () => client.execute('delete from leases'), calls: { a } })
+  }
+  await expect(search(30_000)).rejects.toThrow(/real-clock.*on which the calls depend/s)
+  expect(await search(90_000)).toMatchObject({ exhausted: true })
 })

@@ -1,15 +1,15 @@
 /** Decides with which lead each SQL statement reads the clock, and notices when a statement cannot get one; see database-clock.ts. */
 
 import { getOrMake } from '../../../core/get-or-make.ts'
+import { formatLeadComment } from '../../../servers/relay/postgres/virtual-catalog.ts'
 import { rawContext } from '../../scheduler/context.ts'
 import type { DatabaseClock } from '../../scheduler/database-clock.ts'
 import { noteRealComparison, noteRealReading } from '../../scheduler/real-clock.ts'
 import type { Run } from '../../scheduler/run.ts'
-import { type ClockColumn, listNames, timeWord } from './clock-reads.ts'
+import { timeWord } from './clock-reads.ts'
 import { type ColumnDefaults, type ShiftedSql, shiftSql } from './clock-shift.ts'
 import { type ClockSchema, type ClockUses, findClockAnalysis } from './clock-uses.ts'
 import { type ClockDialect, SqlText } from './sql-text.ts'
-import { watchStoredTimes } from './stored-times.ts'
 
 /** The lead of one request. MySQL's adapters set it on the session, and the others rewrite each text. */
 export interface ClockShift {
@@ -36,10 +36,8 @@ export interface ClockedStatement {
 export class StatementClock {
   readonly #dialect: ClockDialect
   #clock: DatabaseClock | undefined
-  /** The columns that have stored the real time while statements had a lead. */
-  readonly #stale: Map<string, ClockColumn> = new Map()
-  /** For each run, the columns that have stored the real time while it was not that of the run. */
-  readonly #staleByRun: WeakMap<Run, Set<ClockColumn>> = new WeakMap()
+  /** The statements that each run's `setup` has sent under a mocked date, until a call's statement brings the schema that explains them. */
+  readonly #setupStatements: WeakMap<Run, ClockedStatement[]> = new WeakMap()
   /** The lead with which each connection began its latest transaction. */
   readonly #transactionLeads: WeakMap<object, number> = new WeakMap()
 
@@ -52,61 +50,22 @@ export class StatementClock {
     const { callClock, settings } = run
     const clock = settings.databaseClock
     this.#clock = clock
-    const { sql, filled = sql } = statement
-    const uses = findClockAnalysis(this.#dialect, statement.schema).inspect(timeWord.test(filled) ? filled : sql, statement.fixedBy)
-    const obstacle = uses.obstacle ?? this.#findStaleComparison(statement, uses, callClock.mockOffsetMs !== undefined)
-    if (obstacle !== undefined) clock?.stop(obstacle)
+    const { sql, filled = sql, schema, fixedBy } = statement
+    const analysis = findClockAnalysis(this.#dialect, schema, clock?.isMovable === true && fixedBy === undefined)
+    const uses = analysis.inspect(timeWord.test(filled) ? filled : sql, fixedBy)
+    if (uses.obstacle !== undefined) clock?.stop(uses.obstacle)
+    if (schema !== undefined) this.#reviewSetup(run, schema)
     if (!clock?.isMovable) {
-      this.noteRealClock(run, statement, clock?.obstacle, uses.compares)
-      if (uses.reads) await noteRealReading(run, uses.compares)
+      if (uses.compares) noteRealComparison(run, sql, clock?.obstacle)
+      if (uses.reads) await noteRealReading(run, sql, uses.compares)
       return undefined
     }
+    if (uses.reads && callClock.leadMs !== 0 && this.#keepsRealReading(uses, statement)) await noteRealReading(run, sql, false)
     const { connection = this, isInTransaction = false } = statement.session ?? {}
-    const listRealColumns = (): ClockColumn[] => {
-      const { covered } = this.#shift(uses.text, statement, 1, 1)
-      const isCovered = ({ table, column }: ClockColumn): boolean =>
-        statement.fixedBy === undefined && covered.some((one) => isSameName(one.table, table) && isSameName(one.column, column))
-      return [...uses.stamped, ...uses.defaulted.filter((one) => !isCovered(one))]
-    }
-    const real = uses.reads && callClock.databaseLeadMs !== 0 ? listRealColumns() : []
-    if (real.length > 0) await noteRealReading(run, false)
     const leadMs = clock.takeLead()
-    for (const one of leadMs === 0 ? [] : real) {
-      this.#stale.set(`${one.table}.${one.column}`, one)
-      getOrMake(this.#staleByRun, run, () => new Set()).add(one)
-    }
     if (!isInTransaction) this.#transactionLeads.set(connection, leadMs)
-    if (statement.fixedBy !== undefined || !(uses.reads || this.#dialect === 'mysql')) return undefined
+    if (fixedBy !== undefined || !(uses.reads || this.#dialect === 'mysql' || this.#mayBeVirtual(schema))) return undefined
     return this.#createShift(clock, statement, leadMs, this.#transactionLeads.get(connection) ?? leadMs)
-  }
-
-  /**
-   * Records a call's statement that keeps the real clock, with the columns in which it stores that time.
-   * @param obstacle what keeps the clock real, as a noun phrase
-   */
-  noteRealClock(run: Run, { sql, schema }: ClockedStatement, obstacle: string | undefined, compares: boolean): void {
-    if (compares) noteRealComparison(run, sql, obstacle)
-    if (run.callClock.isNearRealTime) return
-    const { text, stamped, defaulted } = findClockAnalysis(this.#dialect, schema).inspect(sql, 'a real clock')
-    const stale = getOrMake(this.#staleByRun, run, () => new Set())
-    const bounded = run.callClock.ticks > 0 ? listBoundedNames(text) : []
-    if (listColumnsIn(text, [...stale]).some((column) => bounded.some((name) => isSameName(name, column))))
-      noteRealComparison(run, sql, obstacle)
-    for (const one of [...stamped, ...defaulted]) stale.add(one)
-  }
-
-  /** Watches the times in the result of a call's statement that come from the real clock; see stored-times.ts. */
-  watchRows(run: Run, { sql, schema }: ClockedStatement, readResult: () => unknown): void {
-    const { callClock } = run
-    if (callClock.isNearRealTime || run.phase !== 'running' || !(this.#staleByRun.get(run)?.size || callClock.mockedMs !== undefined))
-      return
-    const { text } = findClockAnalysis(this.#dialect, schema).inspect(sql)
-    const isStampedInSetup = callClock.mockedMs !== undefined && this.#dialect !== 'mysql'
-    const columns = listColumnsIn(text, [
-      ...(this.#staleByRun.get(run) ?? []),
-      ...(isStampedInSetup ? this.#listStamped(schema, text) : []),
-    ])
-    if (columns.length > 0) watchStoredTimes(run, sql, columns, readResult())
   }
 
   /** Like `prepare`, for a statement that is sent directly, such as one of `setup` or `check`. */
@@ -115,26 +74,49 @@ export class StatementClock {
     const isSetup = run?.phase === 'setup'
     if (isSetup) this.#clock = run.settings.databaseClock
     const clock = this.#clock
+    if (isSetup && run.leadMs !== 0) getOrMake(this.#setupStatements, run, () => []).push(statement)
     if (clock === undefined || clock.takeLead() === 0) return undefined
-    // `check` must not judge the times that the calls have stored by another clock.
     if (run !== undefined && !isSetup && /^\s*(select|with)\b/i.test(statement.sql)) {
-      const uses = findClockAnalysis(this.#dialect, statement.schema).inspect(statement.sql)
-      const obstacle = uses.obstacle ?? this.#findStaleComparison(statement, uses, false)
+      // `check` must not judge the times that the calls have stored by another clock.
+      const { obstacle } = findClockAnalysis(this.#dialect, statement.schema, true).inspect(statement.sql)
       if (obstacle !== undefined) clock.stop(obstacle)
     }
-    // The first `setup` has no schema yet, and all must store the same.
-    return this.#createShift(clock, isSetup ? { ...statement, schema: undefined } : statement, clock.takeLead(), clock.takeLead())
+    return this.#createShift(clock, statement, clock.takeLead(), clock.takeLead())
+  }
+
+  /** Records the statements of `setup` that may have stored the real time. Those that were sent without a schema kept their defaults. */
+  #reviewSetup(run: Run, schema: ClockSchema): void {
+    const isMovable = this.#clock?.isMovable === true
+    for (const statement of this.#setupStatements.get(run)?.splice(0) ?? []) {
+      const uses = findClockAnalysis(this.#dialect, schema, isMovable).inspect(statement.sql)
+      if (isMovable ? this.#keepsRealReading(uses, statement) : uses.reads)
+        run.callClock.strayReadings.push({ statement: statement.sql, skippedMs: undefined })
+    }
+  }
+
+  /** Returns whether a statement stores or returns a reading of the real clock although it gets a lead. */
+  #keepsRealReading({ text, storesReading, returnsReading, defaulted }: ClockUses, statement: ClockedStatement): boolean {
+    if (storesReading || returnsReading || defaulted.length === 0) return storesReading || returnsReading
+    const covered = statement.fixedBy === undefined ? this.#shift(text, statement, 1, 1).covered : []
+    return !defaulted.every(({ table, column }) => covered.some((one) => isSameName(one.table, table) && isSameName(one.column, column)))
   }
 
   #createShift(clock: DatabaseClock, statement: ClockedStatement, leadMs: number, transactionLeadMs: number): ClockShift | undefined {
     if (leadMs === 0 && transactionLeadMs === 0) return undefined
     if (this.#dialect === 'mysql') clock.noteMoved()
+    const comment = this.#mayBeVirtual(statement.schema) ? formatLeadComment(transactionLeadMs, leadMs) : ''
+    // With a virtual clock, the rewriting only turns keywords into calls of the functions that add the lead.
+    const leads = statement.schema?.hasVirtualClock ? ([0, 0] as const) : ([leadMs, transactionLeadMs] as const)
     const rewrite = (sql: string): string => {
-      const shifted = this.#shift(new SqlText(sql, this.#dialect), statement, leadMs, transactionLeadMs).sql
+      const shifted = this.#shift(new SqlText(sql, this.#dialect), statement, ...leads).sql + comment
       if (shifted !== sql) clock.noteMoved()
       return shifted
     }
     return { leadMs, rewrite, refuse: (obstacle) => clock.stop(obstacle) }
+  }
+
+  #mayBeVirtual(schema: ClockSchema | undefined): boolean {
+    return this.#dialect === 'postgres' && schema?.hasVirtualClock !== false
   }
 
   #shift(text: SqlText, { schema, searchPath }: ClockedStatement, leadMs: number, transactionLeadMs: number): ShiftedSql {
@@ -144,42 +126,10 @@ export class StatementClock {
       if (path === undefined) return tables.length === 1 ? tables[0]?.columns : undefined
       return path.flatMap((one) => tables.filter((table) => table.schema === one))[0]?.columns
     }
-    return shiftSql(text, { dialect: this.#dialect, leadMs, transactionLeadMs, findDefaults })
-  }
-
-  /** Lists the columns of a text's tables that the database fills. Under a mocked date, they have the real time in the rows of `setup`. */
-  #listStamped(schema: ClockSchema | undefined, text: SqlText): ClockColumn[] {
-    const tables = listNames(text).flatMap((name) => schema?.findTables(name.toLowerCase()) ?? [])
-    return tables.flatMap((table) => findClockAnalysis(this.#dialect, schema).listStamped(table))
-  }
-
-  /** Returns a noun phrase for a column that may hold the real time, if a statement compares it with the moved clock or with a parameter. */
-  #findStaleComparison({ schema }: ClockedStatement, { comparedNames, text }: ClockUses, isMocked: boolean): string | undefined {
-    if (comparedNames.length === 0 && this.#stale.size === 0) return undefined
-    const names = listNames(text)
-    const stale = [...this.#stale.values(), ...(isMocked ? this.#listStamped(schema, text) : [])]
-    const compared = isMocked ? comparedNames : [...comparedNames, ...listBoundedNames(text)]
-    const isAmong = (name: string | undefined, all: readonly string[]): boolean => all.some((one) => isSameName(one, name ?? one))
-    const found = stale.find(({ table, column }) => isAmong(table, names) && isAmong(column, column ? compared : comparedNames))
-    return (
-      found &&
-      `the times that the database itself stores in ${found.column === undefined ? `table ${found.table}` : `column ${found.column}`}`
-    )
+    return shiftSql(text, { dialect: this.#dialect, leadMs, transactionLeadMs, findDefaults, isClockUnknown: schema === undefined })
   }
 }
 
-/** Lists the names that a text compares with a parameter, which is probably computed from the application's date. */
-function listBoundedNames(text: SqlText): string[] {
-  const isBounded = (i: number): boolean => /^[<>] (= )?[$?:@]/.test(text.tokens.slice(i + 1, i + 4).join(' '))
-  return text.tokens.flatMap((_, i) => (isBounded(i) ? text.nameAt(i) : []))
-}
-
-/** Lists the names of the columns whose tables a text names. */
-function listColumnsIn(text: SqlText, columns: readonly ClockColumn[]): string[] {
-  const names = columns.length === 0 ? [] : listNames(text)
-  return columns.flatMap(({ table, column }) => (names.some((name) => isSameName(name, table ?? name)) ? (column ?? []) : []))
-}
-
-function isSameName(a: string | undefined, b: string | undefined): boolean {
-  return a?.toLowerCase() === b?.toLowerCase()
+function isSameName(a: string, b: string): boolean {
+  return a.toLowerCase() === b.toLowerCase()
 }

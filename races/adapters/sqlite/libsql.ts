@@ -59,7 +59,7 @@ export function adaptLibsql({ patches, onModule }: AdapterEnvironment, tables: C
             if (call === undefined)
               return (
                 (name !== 'rollback' && refuseIfFenced()) ||
-                perform(first == null ? undefined : clock.prepareDirect(describeCall(name, args).sql))
+                perform(first == null ? undefined : clock.prepareDirect(readers.get(this), describeCall(name, args).sql))
               )
             const reader = getOrMake(readers, this, () => createReader(libsql, this))
             const send = async (_sql: unknown, _control: unknown, shift: ClockShift | undefined): Promise<unknown> => {

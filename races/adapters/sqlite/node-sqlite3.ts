@@ -99,7 +99,7 @@ export function adaptSqlite3({ patches, onModule }: AdapterEnvironment, tables: 
             const shiftArguments = (list: unknown[], shift: ClockShift | undefined): unknown[] =>
               text === undefined || shift === undefined ? list : list.with(0, shift.rewrite(text))
             if (call === undefined && refusal === undefined)
-              return original?.apply(this, shiftArguments(args, text === undefined ? undefined : clock.prepareDirect(text)))
+              return original?.apply(this, shiftArguments(args, text === undefined ? undefined : clock.prepareDirect(reader, text)))
 
             const complete = name === 'each' && typeof args.at(-2) === 'function' ? takeCallback(args) : undefined
             const callback = takeCallback(args)

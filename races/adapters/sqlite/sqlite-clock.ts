@@ -1,6 +1,7 @@
 /** Gives the statements of SQLite their lead; see statement-clock.ts. */
 import { memoize } from '../../../core/collections.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
+import { noteRealComparison } from '../../scheduler/real-clock.ts'
 import type { Run } from '../../scheduler/run.ts'
 import { type ClockSchema, type ClockTable, type ClockUses, findClockAnalysis } from '../sql/clock-uses.ts'
 import { type ClockShift, StatementClock } from '../sql/statement-clock.ts'
@@ -16,8 +17,8 @@ export class SqliteClock {
   readonly #statements: StatementClock = new StatementClock('sqlite')
   /** The schema of each connection in each run. */
   readonly #schemas: WeakMap<Run, Map<SqliteReader, ClockSchema | undefined>> = new WeakMap()
-  /** The schema of the calls' latest statement, which `check` probably uses too. */
-  #latest: ClockSchema | undefined
+  /** The schema that each connection had in the calls' latest statement, until a direct statement may have changed it. */
+  readonly #latest: WeakMap<SqliteReader, ClockSchema | undefined> = new WeakMap()
   readonly #parse: (json: string) => ClockSchema = memoize((json: string): ClockSchema => {
     const tables = (JSON.parse(json) as ClockTable[]).map((table) => ({ ...table, schema: 'main' }))
     return { findTables: (name) => tables.filter((table) => table.name.toLowerCase() === name), listFunctionSources: () => [] }
@@ -30,41 +31,47 @@ export class SqliteClock {
       const [row] = await reader.query(schemaQuery).catch(() => [])
       schemas.set(reader, row && this.#parse(String(row['json'])))
     }
-    this.#latest = reader && schemas.get(reader)
-    return this.#statements.prepare(run, { sql, schema: this.#latest, fixedBy })
+    const schema = reader && schemas.get(reader)
+    if (reader !== undefined) this.#latest.set(reader, schema)
+    return this.#statements.prepare(run, { sql, schema, fixedBy })
   }
 
-  prepareDirect(sql: string): ClockShift | undefined {
-    return this.#statements.prepareDirect({ sql, schema: /^\s*select\b/i.test(sql) ? this.#latest : undefined })
+  prepareDirect(reader: SqliteReader | undefined, sql: string): ClockShift | undefined {
+    if (reader !== undefined && /\b(create|alter|drop)\s/i.test(sql)) this.#latest.delete(reader)
+    return this.#statements.prepareDirect({ sql, schema: reader && this.#latest.get(reader) })
   }
 
-  /** See `StatementClock.watchRows`. */
-  watchRows(run: Run, reader: SqliteReader | undefined, sql: string, readResult: () => unknown): void {
-    this.#statements.watchRows(run, { sql, schema: reader && this.#schemas.get(run)?.get(reader) }, readResult)
-  }
-
-  /** Records the gap of a synchronous client's statement, which always reads the real clock. */
-  checkSync(run: Run, connection: SyncSqliteConnection | undefined, sql: string): void {
-    if (run.callClock.isNearRealTime) return
-    const statement = { sql, schema: this.#readSchemaSync(run, connection) }
-    this.#statements.noteRealClock(run, statement, 'its synchronous SQLite client', this.inspectSync(run, connection, sql).compares)
+  /**
+   * Records a statement of a synchronous client whose connection keeps the real clock.
+   * @param sql its text, if the client reveals it
+   */
+  checkSync(run: Run, connection: SyncSqliteConnection | undefined, sql: string | undefined): void {
+    const { callClock } = run
+    const isSetup = run.phase === 'setup'
+    if (isSetup ? run.leadMs === 0 : callClock.isNearRealTime) return
+    // The schema is not final before the calls.
+    const uses = sql === undefined || isSetup ? undefined : this.inspectSync(run, connection, sql)
+    const statement = sql ?? 'one that was prepared before the search'
+    if (uses?.compares) noteRealComparison(run, statement, 'its SQLite client, whose clock cannot be replaced')
+    const reads = uses?.reads ?? (sql === undefined || findClockAnalysis('sqlite', this.#querySchema(connection)).inspect(sql).reads)
+    if (reads) callClock.strayReadings.push({ statement, skippedMs: isSetup ? undefined : callClock.skippedMs })
   }
 
   /** Returns what a statement does with the clock. Without a connection, its views, triggers and defaults are unknown. */
   inspectSync(run: Run, connection: SyncSqliteConnection | undefined, sql: string): ClockUses {
-    return findClockAnalysis('sqlite', this.#readSchemaSync(run, connection)).inspect(sql)
+    const schemas = getOrMake(this.#schemas, run, () => new Map())
+    return findClockAnalysis(
+      'sqlite',
+      getOrMake(schemas, connection, () => this.#querySchema(connection)),
+    ).inspect(sql)
   }
 
-  #readSchemaSync(run: Run, connection: SyncSqliteConnection | undefined): ClockSchema | undefined {
-    const schemas = getOrMake(this.#schemas, run, () => new Map())
-    const readSchema = (): ClockSchema | undefined => {
-      try {
-        return connection && this.#parse(String(connection.querySync(schemaQuery)[0]?.['json']))
-      } catch {
-        // The application's own statement reports a locked or closed database.
-        return undefined
-      }
+  #querySchema(connection: SyncSqliteConnection | undefined): ClockSchema | undefined {
+    try {
+      return connection && this.#parse(String(connection.querySync(schemaQuery)[0]?.['json']))
+    } catch {
+      // The application's own statement reports a locked or closed database.
+      return undefined
     }
-    return getOrMake(schemas, connection, readSchema)
   }
 }

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import Libsql from 'libsql'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { checkRaces, controlled } from '../../../api/races.ts'
@@ -91,15 +92,59 @@ describe.each(Object.entries(clients))('the tables of %s', (name, Client) => {
     expect((await raceOf(checkRaces({ setup: () => use(reset), calls: twice(() => use(deposit)) }))).message).toContain('table wallets')
   })
 
-  it('are compared if the statement was prepared before the search, unless the search never sees its connection', async () => {
+  it('are compared if the statement was prepared before the search', { tags: 'slow' }, async () => {
     const db = new Client(':memory:')
     reset(db)
-    const write = prepareWrite(db)
-    await raceOf(checkRaces({ setup: () => reset(db), calls: twice(() => deposit(db, write)) }))
-    const other = prepareWrite(db)
-    const calls = twice(() => fetchRate().then(() => void other.run('1')))
-    const search = checkRaces({ setup: () => {}, calls })
-    // A statement of better-sqlite3 reveals its connection.
-    await (name === 'better-sqlite3' ? search : expect(search).rejects.toThrow('prepared before the search'))
+    const [clear, read, write] = [db.prepare('update wallets set cents = 0'), db.prepare('select cents from wallets'), prepareWrite(db)]
+    const search = (call: () => Promise<unknown>) => checkRaces({ setup: () => void clear.run(), calls: twice(call) })
+    const readCents = () => (read.get() as { cents: number }).cents
+    await raceOf(search(async () => void write.run([readCents(), await fetchRate()][0])))
+    expect(await search(() => fetchRate().then(() => void write.run(readCents())))).toMatchObject({ exhausted: true })
+    db.close()
+  })
+
+  describe('with times from their own clock', { tags: 'slow' }, () => {
+    const schema = `create table leases (id int, at int default (unixepoch()), touched text);
+      create trigger touch after insert on leases begin update leases set touched = current_timestamp; end;
+      create view ended as select * from leases where at < unixepoch() - 30`
+    type Lease = { at: number; touched: string }
+    const isOld = (ms: number) => Date.now() - ms > 30_000
+
+    /** Takes a lease after an hour, and asks at once and after a minute whether it has ended. All statements precede the search. */
+    function search(sql: string, hasEnded: (row: Lease | undefined) => boolean, expected = [false, true]) {
+      const db = new Client(':memory:')
+      onTestFinished(() => void db.close())
+      db.exec(schema)
+      const [clear, take, ask] = [db.prepare('delete from leases'), db.prepare('insert into leases (id) values (1)'), db.prepare(sql)]
+      const answer = () => hasEnded(ask.get() as Lease | undefined)
+      async function hold() {
+        await sleep(3_600_000)
+        take.run()
+        return [answer(), await sleep(60_000).then(answer)]
+      }
+      return checkRaces({ setup: () => void clear.run(), calls: { hold }, check: (_, { hold }) => expect(hold).toEqual(expected) })
+    }
+
+    it.each<[string, string, (row: Lease | undefined) => boolean]>([
+      ['a view', 'select * from ended', (row) => row !== undefined],
+      ['a default', 'select max(at) as at from leases', (row) => isOld(1000 * Number(row?.at))],
+      ['a trigger', 'select * from leases', (row) => isOld(Date.parse(`${row?.touched}Z`))],
+    ])(name === 'libsql' ? 'have a gap if the calls depend on %s' : 'follow virtual time in %s', async (_, sql, hasEnded) => {
+      if (name === 'libsql') await expect(search(sql, hasEnded)).rejects.toThrow(/^checkRaces: inconclusive.*real-clock/s)
+      else expect(await search(sql, hasEnded)).toMatchObject({ exhausted: true })
+    })
+
+    it('have no gap if the calls do not depend on them', async () => {
+      expect(await search('select * from leases', (row) => row === undefined, [false, false])).toMatchObject({ exhausted: true })
+    })
+
+    it('read the real time after a search, with the built-in types', async () => {
+      const db = new Client(':memory:')
+      const sql = "select typeof(unixepoch()) || typeof(julianday()) || typeof(date(null)) as types, unixepoch('now', 'subsec') as at"
+      const read = () => db.prepare(sql).all()[0] as { types: string; at: number }
+      await checkRaces({ setup: read, calls: { a: () => sleep(3_600_000).then(() => read().types) }, check: () => true })
+      const [beforeMs, { types, at }] = [Date.now(), read()]
+      expect([types, Math.round(1000 * at) >= beforeMs, Math.round(1000 * at) <= Date.now()]).toEqual(['integerrealnull', true, true])
+    })
   })
 })

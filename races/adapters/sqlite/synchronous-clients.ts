@@ -3,18 +3,21 @@
  * call can run before one returns, and they are not steps.
  */
 
+import { ClosureInspector } from '../../../core/closures.ts'
 import { memoize } from '../../../core/collections.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { visitAddons } from '../../../runtime/addons.ts'
 import { probeHost } from '../../../runtime/host.ts'
+import type { FunctionOwner } from '../../../runtime/sqlite-dates.ts'
 import { currentCall, rawContext, runOutside } from '../../scheduler/context.ts'
 import type { Run } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import type { ChangedTables, SqliteRow, SyncSqliteConnection } from './changed-tables.ts'
+import { replaceClock, runStatement } from './connection-clock.ts'
 import type { SqliteClock } from './sqlite-clock.ts'
 import { isQuery, parseSqlite, preparedEarlier } from './statements.ts'
 
-interface Database {
+interface Database extends Partial<FunctionOwner> {
   /** Whether the connection is open, or in node:sqlite a method. */
   readonly open: unknown
   readonly isOpen?: boolean
@@ -31,8 +34,17 @@ interface Statement {
   readonly db?: Database
   readonly native?: Statement
   readonly readonly?: boolean
-  readonly columnNames?: readonly string[]
-  columns?(): readonly { readonly name: string }[]
+}
+
+interface ClientConnection extends SyncSqliteConnection {
+  /** See connection-clock.ts. */
+  replaceClock(): boolean
+}
+
+/** The connection and the text of a statement, as far as they are known. */
+interface Origin {
+  readonly connection?: ClientConnection | undefined
+  readonly sql?: string | undefined
 }
 
 type DatabaseClass = (new (file: string) => Database) & { readonly prototype: object }
@@ -44,18 +56,21 @@ export function adaptSynchronousClients(
   clock: SqliteClock,
 ): AdapterSession {
   const parse = memoize(parseSqlite)
-  const connections = new WeakMap<Database, SyncSqliteConnection>()
-  /** The connection and the text of each statement, as far as the search has seen them. */
-  const origins = new WeakMap<Statement, { readonly connection: SyncSqliteConnection; readonly sql: string | undefined }>()
+  const connections = new WeakMap<Database, ClientConnection>()
+  const origins = new WeakMap<Statement, Origin>()
   /** The connections that `setup` or the calls have used in this run. */
-  const used = new Set<SyncSqliteConnection>()
+  const used = new Set<ClientConnection>()
+  /** Whether each connection reads the virtual date in this run. */
+  const clocks = new Map<ClientConnection, boolean>()
+  /** The connections of each client that were on the heap when the search first met a statement without one. */
+  const discovered = new Map<DatabaseClass, readonly ClientConnection[]>()
   let isCompared = false
   let hasPatchedBuiltin = false
   /** The copies of better-sqlite3 that are not patched yet, and whether the application has loaded its addon. */
   const unpatched: DatabaseClass[] = []
   let hasAddon = false
 
-  function findConnection(Client: DatabaseClass, database: Database): SyncSqliteConnection {
+  function findConnection(Client: DatabaseClass, database: Database): ClientConnection {
     const connection = getOrMake(connections, database, () => createConnection(Client, database))
     if (rawContext() !== undefined) used.add(connection)
     return connection
@@ -76,7 +91,7 @@ export function adaptSynchronousClients(
     for (const name of isBun ? ['exec', 'run', 'query'] : ['exec'])
       patches.replace(Client.prototype as Methods<Database>, name, (original) => {
         return function exec(...args) {
-          return perform(findConnection(Client, this), String(args[0]), () => original?.apply(this, args))
+          return perform(Client, { connection: findConnection(Client, this), sql: String(args[0]) }, () => original?.apply(this, args))
         }
       })
     for (const prototype of statements.map((statement): Methods<Statement> => Object.getPrototypeOf(statement)))
@@ -90,33 +105,56 @@ export function adaptSynchronousClients(
                 ? (origin?.sql ?? this.source ?? this.sourceSQL ?? (isBun ? String(this) : undefined))
                 : (args[0] as string[]).join('?')
             const connection = origin?.connection ?? (database && findConnection(Client, database))
-            const [result, run] = [perform(connection, sql, send, this), currentCall()?.run]
-            const readResult = (): unknown => ({ rows: result, columns: this.columnNames ?? this.columns?.() })
-            if (run !== undefined && sql !== undefined && name !== 'run') clock.watchRows(run, connection, sql, readResult)
-            return result
+            return perform(Client, { connection, sql }, send, this)
           }
         })
   }
 
-  /** Calls `send`, after reading the tables that its statement can change. */
-  function perform(
-    connection: SyncSqliteConnection | undefined,
-    text: string | undefined,
-    send: () => unknown,
-    statement?: Statement,
-  ): unknown {
+  /** Calls `send`, after giving its connection the virtual clock, and reading the tables that its statement can change. */
+  function perform(Client: DatabaseClass, origin: Origin, send: () => unknown, statement?: Statement): unknown {
     const run = currentCall()?.run
-    if (run !== undefined && text !== undefined) clock.checkSync(run, connection, text)
-    if (run === undefined || !isCompared) return send()
-    const sql = text === undefined ? undefined : parse(text)
-    if (sql !== undefined && isQuery(sql)) return send()
-    const candidates = (connection === undefined ? [...used] : [connection]).filter((one) => one.isOpen())
-    for (const candidate of candidates) tables.prepareSync(run, candidate, sql)
-    return connection !== undefined || sql?.changesRows === false ? send() : findOrigin(run, statement as Statement, candidates, send)
+    const owner = run ?? rawContext()?.call.run
+    if (owner === undefined) return send()
+    const { connection, sql: text } = origin
+    const candidates = (connection === undefined ? listConnections(Client) : [connection]).filter((one) => one.isOpen())
+    const realClocks = candidates.filter((one) => !getOrMake(clocks, one, () => one.replaceClock()))
+    const sql = text === undefined || run === undefined ? undefined : parse(text)
+    const isWatched = run !== undefined && isCompared && (sql === undefined || !isQuery(sql))
+    if (isWatched) for (const candidate of candidates) tables.prepareSync(run, candidate, sql)
+    const execute = (): unknown => runStatement(send)
+    const before = text === undefined ? candidates.map(countExecutions) : []
+    try {
+      const isLost = isWatched && connection === undefined && sql?.changesRows !== false
+      return isLost ? findOrigin(run, statement as Statement, candidates, execute) : execute()
+    } finally {
+      const found = before.flatMap((counts, i): Origin[] => {
+        const risen = [...countExecutions(candidates[i] as ClientConnection)].filter(([sql, count]) => count > (counts.get(sql) ?? 0))
+        return risen.map(([sql]) => ({ connection: candidates[i], sql }))
+      })
+      const known = found.length === 1 ? (found[0] as Origin) : origin
+      if (known !== origin) origins.set(statement as Statement, known)
+      const mayBeReal = realClocks.length > 0 || (connection === undefined && !discovered.get(Client)?.length)
+      if (mayBeReal && (run !== undefined || owner.phase === 'setup')) clock.checkSync(owner, known.connection, known.sql)
+    }
+  }
+
+  /** Lists the connections to which a statement that was prepared before the search may belong. */
+  function listConnections(Client: DatabaseClass): ClientConnection[] {
+    const listInstances = (): ClientConnection[] => {
+      const inspector = probeHost().hasAsyncHooks ? ClosureInspector.open() : null
+      try {
+        // The prototype of a subclass is listed too.
+        const databases = inspector?.listInstances(Client.prototype).filter((one) => !Object.hasOwn(one, 'constructor')) ?? []
+        return (databases as Database[]).map((database) => getOrMake(connections, database, () => createConnection(Client, database)))
+      } finally {
+        inspector?.close()
+      }
+    }
+    return [...new Set([...used, ...getOrMake(discovered, Client, listInstances)])]
   }
 
   /** Calls `send` for a statement that was prepared before the search. Its connection is the one whose count of changes then rises. */
-  function findOrigin(run: Run, statement: Statement, candidates: readonly SyncSqliteConnection[], send: () => unknown): unknown {
+  function findOrigin(run: Run, statement: Statement, candidates: readonly ClientConnection[], send: () => unknown): unknown {
     const countChanges = (one: SyncSqliteConnection): unknown => one.querySync('select total_changes() as count')[0]?.['count']
     const before = candidates.map(countChanges)
     const result = send()
@@ -126,7 +164,7 @@ export function adaptSynchronousClients(
       statement.readonly === false
         ? candidates.length === 0
         : (Object(result).changes ?? (statement.sourceSQL !== undefined && [result ?? []].flat().length))
-    if (connection !== undefined) origins.set(statement, { connection, sql: undefined })
+    if (connection !== undefined) origins.set(statement, { connection })
     else if (hasChanged) run.addUnseen(preparedEarlier)
     return result
   }
@@ -153,6 +191,7 @@ export function adaptSynchronousClients(
   return {
     restore: async () => {
       used.clear()
+      clocks.clear()
       patchLoadedClients()
     },
     beginRun: async (_, ids) => {
@@ -162,15 +201,28 @@ export function adaptSynchronousClients(
   }
 }
 
+/** Returns how often the statements with each text have run on a connection. Only libsql, whose statements hide their text, keeps count. */
+function countExecutions(connection: SyncSqliteConnection): Map<string, number> {
+  try {
+    const rows = connection.querySync(
+      "select sql, sum(run) as count from sqlite_stmt where sql not glob '*sqlite_stmt*' and sql not glob '*total_changes() as count' group by 1",
+    )
+    return new Map(rows.map(({ sql, count }) => [String(sql), Number(count)]))
+  } catch {
+    return new Map()
+  }
+}
+
 /** Returns the object whose prototype has the methods. Each statement of bun:sqlite has its own, which call those of a native one. */
 function unwrap(statement: Statement): Statement {
   return statement.native ?? statement
 }
 
-function createConnection(Client: DatabaseClass, database: Database): SyncSqliteConnection {
+function createConnection(Client: DatabaseClass, database: Database): ClientConnection {
   const querySync = (sql: string): SqliteRow[] => runOutside(() => database.prepare(sql).all())
-  return {
+  const connection: ClientConnection = {
     querySync,
+    replaceClock: () => replaceClock(Client, database, connection),
     query: async (sql) => querySync(sql),
     isOpen: () => database.isOpen ?? database.open !== false,
     reopen: (file, use) => {
@@ -178,4 +230,5 @@ function createConnection(Client: DatabaseClass, database: Database): SyncSqlite
       return use(createConnection(Client, other)).finally(() => other.close())
     },
   }
+  return connection
 }

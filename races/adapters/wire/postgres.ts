@@ -195,9 +195,7 @@ class PostgresConnection extends WireSqlConnection<PostgresChannel> {
     }
     const text = (): string => statements.map(({ sql, bind }) => fillParameters(sql, bind && decodeParameters(bind))).join('; ')
     const sql = known.map((statement) => statement.sql).join('\n;')
-    const result: Promise<Buffer> = this.perform(first, { sql, text, send, describe, decode: decodeResults }).then(() =>
-      this.#encodeReply(request),
-    )
+    const result: Promise<Buffer> = this.perform(first, { sql, text, send, describe }).then(() => this.#encodeReply(request))
     return result
   }
 

@@ -4,9 +4,12 @@
  *
  * The setting `counterpoint.clock` holds the times at which a session's transaction and statement began. A session without it belongs to
  * `prepare`, whose clock stands still and whose random numbers come from a sequence.
+ *
+ * A database of `checkRaces` gets only the clock. Its clients have no relay, so each statement ends in a comment with its distance from the
+ * real time, and a statement without one reads the real time.
  */
 import type { Client } from 'pg'
-import { quoteLiteral, replaceClockKeywords } from './statements.ts'
+import { quoteLiteral, readsClock, replaceClockKeywords } from './statements.ts'
 
 /** The first key of the advisory lock on which a session sleeps. The second is its process ID. */
 export const sleepLockKey = 0x636f756e
@@ -24,6 +27,29 @@ function formatTime(us: number): string {
   return `${new Date(Math.floor(us / 1000)).toISOString().slice(0, -1)}${String(us % 1000).padStart(3, '0')}Z`
 }
 
+const rename = (signature: string): string => `alter function pg_catalog.${signature} rename to real_${signature.split('(')[0]};`
+const define = (signature: string, returns: string, body: string): string =>
+  `create or replace function pg_catalog.${signature} returns ${returns} language sql as $f$ select ${body} $f$;`
+const replace = (signature: string, returns: string, body: string): string => rename(signature) + define(signature, returns, body)
+
+/** Returns the statements that replace the clock's functions. The arguments are expressions for the three times that these return. */
+function writeClockFunctions(transactionTime: string, statementTime: string, presentTime: string): string {
+  const keywordTypes = { current_timestamp: 'timestamptz', localtimestamp: 'timestamp', current_time: 'timetz', localtime: 'time' }
+  return [
+    replace('now()', 'timestamptz stable', transactionTime),
+    replace('transaction_timestamp()', 'timestamptz stable', transactionTime),
+    replace('statement_timestamp()', 'timestamptz stable', statementTime),
+    replace('clock_timestamp()', 'timestamptz', presentTime),
+    replace('timeofday()', 'text', "to_char(clock_timestamp(), 'Dy Mon DD HH24:MI:SS.US YYYY TZ')"),
+    define('"current_date"()', 'date stable', `${transactionTime}::date`),
+    ...Object.entries(keywordTypes).flatMap(([keyword, type]) => [
+      define(`"${keyword}"()`, `${type} stable`, `${transactionTime}::${type}`),
+      define(`"${keyword}"(int)`, `${type} stable`, `to_timestamp(round(extract(epoch from now())::numeric, $1))::${type}`),
+    ]),
+    ...['timestamp', 'timestamptz'].map((type) => define(`age(${type})`, 'interval stable', `age(now()::date::${type}, $1)`)),
+  ].join('\n')
+}
+
 /** Returns the script that replaces the functions of a new database. */
 export function writeVirtualCatalog(preparedAtMs: number, serverVersion: number): string {
   const setting = "nullif(current_setting('counterpoint.clock', true), '')"
@@ -31,11 +57,6 @@ export function writeVirtualCatalog(preparedAtMs: number, serverVersion: number)
     `coalesce(split_part(${setting}, ' ', ${part}), '${formatTime(1000 * preparedAtMs)}')::timestamptz`
   const digits = (count: number): string => `left(md5(random()::text || random()::text || ${readTime(2)}), ${count})`
   const randomUuid = `(${digits(12)} || '4' || ${digits(3)} || '8' || ${digits(15)})::uuid`
-  const rename = (signature: string): string => `alter function pg_catalog.${signature} rename to real_${signature.split('(')[0]};`
-  const define = (signature: string, returns: string, body: string): string =>
-    `create or replace function pg_catalog.${signature} returns ${returns} language sql as $f$ select ${body} $f$;`
-  const replace = (signature: string, returns: string, body: string): string => rename(signature) + define(signature, returns, body)
-  const keywordTypes = { current_timestamp: 'timestamptz', localtimestamp: 'timestamp', current_time: 'timetz', localtime: 'time' }
   const isOurs = `exists (select from pg_stat_activity where pid = $1 and datname = current_database() and application_name <> '${relayName}')`
   return `
     create schema counterpoint;
@@ -45,20 +66,7 @@ export function writeVirtualCatalog(preparedAtMs: number, serverVersion: number)
     -- The time in microseconds, for a statement that has waited. The setting of its session cannot change meanwhile.
     create sequence counterpoint.latest_us;
     grant all on all sequences in schema counterpoint to public;
-    ${replace('now()', 'timestamptz stable', readTime(1))}
-    ${replace('transaction_timestamp()', 'timestamptz stable', readTime(1))}
-    ${replace('statement_timestamp()', 'timestamptz stable', readTime(2))}
-    ${replace('clock_timestamp()', 'timestamptz', `greatest(${readTime(2)}, 'epoch'::timestamptz + pg_sequence_last_value('counterpoint.latest_us') * interval '1 us')`)}
-    ${replace('timeofday()', 'text', "to_char(clock_timestamp(), 'Dy Mon DD HH24:MI:SS.US YYYY TZ')")}
-    ${define('"current_date"()', 'date stable', `${readTime(1)}::date`)}
-    ${Object.entries(keywordTypes)
-      .map(
-        ([keyword, type]) =>
-          define(`"${keyword}"()`, `${type} stable`, `${readTime(1)}::${type}`) +
-          define(`"${keyword}"(int)`, `${type} stable`, `to_timestamp(round(extract(epoch from now())::numeric, $1))::${type}`),
-      )
-      .join('')}
-    ${['timestamp', 'timestamptz'].map((type) => define(`age(${type})`, 'interval stable', `age(now()::date::${type}, $1)`)).join('')}
+    ${writeClockFunctions(readTime(1), readTime(2), `greatest(${readTime(2)}, 'epoch'::timestamptz + pg_sequence_last_value('counterpoint.latest_us') * interval '1 us')`)}
     ${replace('random()', 'float8', `case when ${setting} is null then ('x' || left(md5(nextval('counterpoint.draws')::text), 13))::bit(52)::int8 / 2 ^ 52 else real_random() end`)}
     ${(serverVersion >= 130_000 ? replace : define)('gen_random_uuid()', 'uuid', randomUuid)}
     ${serverVersion < 180_000 ? '' : replace('uuidv4()', 'uuid', 'gen_random_uuid()')}
@@ -110,6 +118,9 @@ const definitionsQuery = `
     from pg_attrdef join pg_attribute on (attrelid, attnum) = (adrelid, adnum) where adrelid in (select oid from tables)
   union all select format('alter domain %s set default %s', oid::regtype, pg_get_expr(typdefaultbin, 0)) from pg_type where typnamespace in (table spaces) and typtype = 'd'
   union all select pg_get_functiondef(oid) from pg_proc where pronamespace in (table spaces) and prokind in ('f', 'p')
+  -- The extension moddatetime reads the clock in C.
+  union all select format('create or replace function %s returns trigger language plpgsql as $f$ begin %s; end $f$', oid::regprocedure,
+    'return jsonb_populate_record(new, jsonb_build_object(tg_argv[0], current_timestamp))') from pg_proc where probin ~ 'moddatetime$'
   union all select format('create or replace view %s as %s', oid::regclass, pg_get_viewdef(oid)) from tables where relkind = 'v'
   union all select format('alter table %s drop constraint %I, add constraint %2$I %s', conrelid::regclass, conname, pg_get_constraintdef(oid))
     from pg_constraint where contype = 'c' and coninhcount = 0 and conrelid in (select oid from tables)
@@ -122,6 +133,36 @@ export async function rewriteStoredCode(client: Client): Promise<void> {
     const rewritten = replaceClockKeywords(definition)
     if (rewritten !== definition) await client.query(rewritten)
   }
+}
+
+/** The condition on `pg_proc` for the function that shows that `installLeadClock` has run. */
+export const isLeadFunction = "proname = 'counterpoint_lead' and pronamespace = 'pg_catalog'::regnamespace"
+
+/** Returns the comment that moves the clock of `installLeadClock` for the statements of one request. */
+export function formatLeadComment(transactionLeadMs: number, leadMs: number): string {
+  return `\n/* counterpoint lead ${transactionLeadMs.toFixed(3)} ${leadMs.toFixed(3)} */`
+}
+
+/** Makes the clock of a database and of its stored code follow `formatLeadComment`, in one transaction. It can be repeated. */
+export async function installLeadClock(client: Client): Promise<void> {
+  // The lock lets the test files of one suite install the clock at the same time.
+  await client.query(
+    `begin; select pg_advisory_xact_lock(${sleepLockKey}); set local lock_timeout = '30s'; set local search_path = ''; set local check_function_bodies = off`,
+  )
+  if ((await client.query(`select from pg_proc where ${isLeadFunction}`)).rowCount === 0) {
+    const lead = `substring(right(current_query(), 80) from '/[*] counterpoint lead ([-0-9. ]+) [*]/$')`
+    await client.query(`
+      ${define('counterpoint_lead(int)', 'interval stable', `coalesce(split_part(${lead}, ' ', $1)::float8, 0) * interval '1 ms'`)}
+      ${writeClockFunctions('(real_now() + counterpoint_lead(1))', 'real_statement_timestamp() + counterpoint_lead(2)', 'real_clock_timestamp() + counterpoint_lead(2)')}`)
+  }
+  for (const { definition } of (await client.query<{ definition: string }>(definitionsQuery)).rows) {
+    // Parsed code refers to the renamed functions, and so do the plans that other sessions have cached for unparsed code.
+    const rewritten = replaceClockKeywords(
+      definition.replace(/\breal_(?=(now|timeofday|(transaction|statement|clock)_timestamp)\(\))/g, ''),
+    )
+    if (rewritten !== definition || (readsClock(definition) && /^create or replace/i.test(definition))) await client.query(rewritten)
+  }
+  await client.query('commit')
 }
 
 /**
