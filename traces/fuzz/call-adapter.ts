@@ -13,7 +13,7 @@ import { joinWithAnd } from '../../core/text/quantities.ts'
 import { type Breakpoint, createPause, enterDirectly } from '../../runtime/breakpoint.ts'
 import type { OperationResult, StepResult } from '../../servers/operation-result.ts'
 import type { Capability, RealStep } from '../replay/adapter.ts'
-import type { ClockReview, InexactAdapter } from './call-step.ts'
+import type { ClockReview, InexactAdapter, SkippableTime } from './call-step.ts'
 import { PendingRequests } from './pending-requests.ts'
 import { VirtualTime } from './virtual-time.ts'
 
@@ -61,11 +61,12 @@ export class CallAdapter implements InexactAdapter {
       throw new Error(`${this.name} supports only operation steps, and only after setup`)
     this.#operation = step.operation
     this.#requests.forget()
+    this.#time.beginStep()
     return { outcome: await this.#call(this.#running.system, step.operation, step.argument as readonly never[], breakpoint), completed: [] }
   }
 
-  get hasVirtualTime(): boolean {
-    return !this.#time.isReal
+  get virtualTime(): SkippableTime | undefined {
+    return this.#time.isReal ? undefined : this.#time
   }
 
   wait(ms: number): Promise<void> {
@@ -74,8 +75,8 @@ export class CallAdapter implements InexactAdapter {
 
   async observeAgain(value: Json): Promise<Json> {
     if (this.#called.see === undefined) return value
-    if (this.hasVirtualTime) await this.wait(deferralMs)
-    const unanswered = this.hasVirtualTime ? [] : await this.#requests.awaitReplies()
+    if (!this.#time.isReal) await this.wait(deferralMs)
+    const unanswered = this.#time.isReal ? await this.#requests.awaitReplies() : []
     if (unanswered.length > 0) {
       const cause = `${this.#operation} seems to have had no effect, but its request to ${joinWithAnd(unanswered)} got no reply.`
       this.#gaps.push(createGap('pending-requests', { cause, remedy: 'Await it in the action, unless it only waits for work.' }))

@@ -38,10 +38,20 @@ export interface InexactAdapter extends Adapter {
   reviewClock?(hasFailed: boolean): ClockReview
   /** Lets time pass between steps. It is absent if the system's timers fire only in steps. */
   wait?(ms: number): Promise<void>
-  /** Whether `wait` takes no real time. */
-  readonly hasVirtualTime?: boolean
+  /** The system's time, while it is virtual. */
+  readonly virtualTime?: SkippableTime | undefined
   /** Returns the value of the last step with the state as it is now. */
   peek?(value: Json): Promise<Json>
+}
+
+export interface SkippableTime {
+  /** Lists the milliseconds until each timeout fires that the latest step has started. Intervals do not count. */
+  listTimeouts(): number[]
+  /**
+   * Lets virtual time pass, and returns how much has. That is less than `ms` if the system begins real I/O, or if thousands of timers have fired.
+   * @param mayLeap whether the clock leaps to the end in the second case, as if the process had been paused
+   */
+  skip(ms: number, mayLeap: boolean): Promise<number>
 }
 
 /** The consequence of a real clock for a run in virtual time. It is empty if there is none. */

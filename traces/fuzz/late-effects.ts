@@ -2,7 +2,8 @@
  * Tests whether a step that has avoided the effect of a counterexample has only deferred it, as a debounced or batched write does.
  *
  * Time alone may have the same effect on a correct system, as when a lease expires. If the effect appears after a wait, the steps are
- * therefore taken again with the wait before the last one. The step has caused the effect only if that wait changes nothing.
+ * therefore taken again with the wait before the last one. The step has caused the effect if that wait changes nothing. It has also done so
+ * if one of its own timeouts has the effect and the wait alone has not, since a throttled write comes at once after such a wait.
  */
 import type { Json } from '../../checker/index.ts'
 import { isUserError } from '../../core/errors.ts'
@@ -16,10 +17,12 @@ import type { ReplayedStep } from '../replay/scenario.ts'
 import { deferralMs } from './call-adapter.ts'
 import { assessStep, type CallStep, type InexactAdapter } from './call-step.ts'
 
-/** The times at which the system is observed. They end before 5 s, at which a timer is more often a grace period than a deferred write. */
-const virtualTimesMs = [300, 600, 1200, 2400, 4500]
+/** The virtual times at which the system is observed, besides those of the step's timeouts. They double up to the longest delay of a timer. */
+const doublingTimesMs = Array.from({ length: 24 }, (_, i) => 300 * 2 ** i)
 /** Every replay that passes in real time spends this time, so it covers only the common delays of up to a second. */
-const realTimesMs = [1200]
+const realWaitMs = 1200
+/** The longest wait that is repeated in real time. */
+const maxRealRepetitionMs = 6000
 
 export interface AvoidingRun {
   /** The executed steps, of which the last has avoided the effect. */
@@ -39,6 +42,15 @@ interface Probe {
   readonly isUsual?: (observed: Json) => boolean
 }
 
+/** A time at which the system is observed. */
+interface Moment {
+  /** The waits since the last step, and their sum. */
+  readonly waitsMs: readonly number[]
+  readonly totalMs: number
+  /** Whether the last wait has fired a timeout of that step. */
+  readonly isTimeout: boolean
+}
+
 /** Returns the gap of a run whose effect comes late. The adapter must be reset before its next step. */
 export async function findLateEffects(adapter: InexactAdapter, run: AvoidingRun): Promise<Gap[]> {
   const { steps, action, isCurrent } = run
@@ -55,27 +67,35 @@ export async function findLateEffects(adapter: InexactAdapter, run: AvoidingRun)
     if (planned.isDeclined !== undefined) return !planned.isDeclined(later.value)
     return planned.showsBug?.(later.value) ?? assessStep({ ...last, outcome: later }, planned).isAllowed
   }
-  /** Takes the steps again, with a wait before the last. Resolves with whether that has the same outcome. */
-  const repeat = async (waitMs: number): Promise<boolean> => {
+  /** Takes the steps before the last one again, and then the waits. */
+  const repeatEarlier = async (waitsMs: readonly number[]): Promise<void> => {
     await adapter.reset?.()
     for (const earlier of steps.slice(0, -1)) await adapter.step(earlier.planned.step)
-    if (waitMs > 0) await adapter.wait?.(waitMs)
-    return sameJson((await adapter.step(planned.step)).outcome, outcome)
+    for (const ms of waitsMs) await (adapter.virtualTime?.skip(ms, true) ?? adapter.wait?.(ms))
+  }
+  const hasSameOutcome = async (): Promise<boolean> => sameJson((await adapter.step(planned.step)).outcome, outcome)
+  /** Returns whether the last step has caused the effect that `later` shows. */
+  const isCaused = async (later: ReplayedStep['outcome'], { waitsMs, totalMs, isTimeout }: Moment): Promise<boolean> => {
+    // Without the comparison, nothing speaks for the step.
+    if (adapter.virtualTime === undefined && totalMs > maxRealRepetitionMs) return true
+    if (isTimeout && probe?.isUsual === undefined) {
+      await repeatEarlier([deferralMs, ...waitsMs])
+      if (!showsEffect(await observe())) return true
+    }
+    await repeatEarlier([deferralMs, ...waitsMs])
+    // A probe with an effect of its own may have the same unusual value without any wait.
+    return (await hasSameOutcome()) && (probe?.isUsual === undefined || !sameJson(await observe(), later))
   }
   // The trace lets no time pass here, so a timeout that fails the calls in flight is no fault of the code.
   const patches = new Patches()
   interceptUncaught(patches, () => rawContext() !== undefined)
   try {
-    if (!(isCurrent || (await repeat(0)))) return []
-    const timesMs = adapter.hasVirtualTime ? virtualTimesMs : realTimesMs
-    for (const [i, totalMs] of timesMs.entries()) {
-      await adapter.wait(totalMs - (timesMs[i - 1] ?? 0))
+    if (!(isCurrent || (await repeatEarlier([]).then(hasSameOutcome)))) return []
+    for await (const moment of passTime(adapter)) {
       const later = await observe()
       if (!showsEffect(later)) continue
-      const cause = `${planned.text} seemed to avoid the effect that it has in the counterexample, but had it within ${(totalMs + deferralMs) / 1000} s.`
-      if (!(await repeat(totalMs + deferralMs))) return []
-      // A probe with an effect of its own may have the same unusual value without any wait.
-      return probe?.isUsual === undefined || !sameJson(await observe(), later) ? [createGap('late-effect', { subject: action, cause })] : []
+      const cause = `${planned.text} seemed to avoid the effect that it has in the counterexample, but had it within ${Math.ceil((moment.totalMs + deferralMs) / 100) / 10} s.`
+      return (await isCaused(later, moment)) ? [createGap('late-effect', { subject: action, cause })] : []
     }
     return []
   } catch (error) {
@@ -83,6 +103,28 @@ export async function findLateEffects(adapter: InexactAdapter, run: AvoidingRun)
     return []
   } finally {
     patches.restore()
+  }
+}
+
+/** Lets time pass until every timeout of the latest step has fired, and until other timers have fired thousands of times or for weeks. */
+async function* passTime(adapter: InexactAdapter): AsyncGenerator<Moment> {
+  const timeoutsMs = adapter.virtualTime?.listTimeouts() ?? []
+  // The observation just before a timeout tells its effect from those of other timers.
+  const timesMs = [...doublingTimesMs, ...timeoutsMs.flatMap((ms) => [ms - 1, ms])].sort((a, b) => a - b)
+  const waitsMs: number[] = []
+  let [totalMs, isBusy] = [0, false]
+  for (const timeMs of timesMs) {
+    const mustArrive = timeoutsMs.includes(timeMs) || timeoutsMs.includes(timeMs + 1)
+    if (timeMs <= totalMs || (isBusy && !mustArrive)) continue
+    const passedMs = (await adapter.virtualTime?.skip(timeMs - totalMs, mustArrive)) ?? 0
+    const isReal = adapter.virtualTime === undefined
+    if (isReal) await adapter.wait?.(realWaitMs)
+    const isTimeout = totalMs + passedMs === timeMs && timeoutsMs.includes(timeMs)
+    isBusy ||= totalMs + passedMs < timeMs
+    waitsMs.push(passedMs + (isReal ? realWaitMs : 0))
+    totalMs += waitsMs.at(-1) as number
+    yield { waitsMs, totalMs, isTimeout }
+    if (isReal) return
   }
 }
 

@@ -113,7 +113,7 @@ describe('a step that leaves the state unchanged', () => {
     expect(run).toMatchObject({ verdict: 'inconclusive', gaps: [{ name: 'late-effect:finish' }, { name: 'always-refused:finish' }] })
   })
 
-  it.each([250, 1000, 4000])('is a gap if only its wrong write is deferred, by %d ms', async (delayMs) => {
+  it.each([250, 4000, 5000, 86_400_000])('is a gap if only its wrong write is deferred, by %d ms', async (delayMs) => {
     const finish = (job: Job): unknown => finishIfRunning(job) || setTimeout(overwrite, delayMs, job)
     for (const replayed of [trace, unfixed])
       expect(await replayWith({ finish }, [], replayed)).toMatchObject({ verdict: 'inconclusive', gaps: [{ name: 'late-effect:finish' }] })
@@ -139,6 +139,26 @@ describe('a step that leaves the state unchanged', () => {
   const timeOut = (): never => {
     throw new Error('timeout')
   }
+  const writeInAnHour = finishOr((job) => setTimeout(overwrite, 3_600_000, job))
+  it.for<[string, JobSpec['actions']]>([
+    [
+      'a throttle',
+      {
+        cancel: cancelAnd(() => (deadlineMs = Date.now() + 5000)),
+        finish: finishOr((job) => finishIfOverdue(job) || setTimeout(overwrite, deadlineMs - Date.now(), job)),
+      },
+    ],
+    ['a chain of timeouts', { finish: finishOr((job) => setTimeout(() => setTimeout(overwrite, 60_000, job), 60_000)) }],
+    ['a slow interval', { finish: finishOr((job) => setInterval(overwrite, 600_000, job)) }],
+  ])('is a gap if its write is deferred by %s', async ([_, actions]) => {
+    expect((await replayWith(actions)).gaps).toMatchObject([{ name: 'late-effect:finish' }])
+  })
+
+  it('is a gap if its write follows more heartbeats than the replay can fire', { tags: 'slow' }, async () => {
+    const run = await replayWith({ cancel: cancelAnd(() => setInterval(() => {}, 5)), finish: writeInAnHour })
+    expect(run.gaps).toMatchObject([{ name: 'late-effect:finish', cause: expect.stringContaining('within 3600 s') }])
+  })
+
   it.each<[string, JobSpec['actions']]>([
     ['a heartbeat', { cancel: cancelAnd(() => setInterval(() => {}, 50)) }],
     ['a lease whose expiry has the same effect', { cancel: cancelAnd((job) => setTimeout(overwrite, 1000, job)) }],
@@ -149,7 +169,10 @@ describe('a step that leaves the state unchanged', () => {
         finish: finishOr((job) => finishIfOverdue(job) || setInterval(finishIfOverdue, 300, job)),
       },
     ],
-    ['a long timeout that has the same effect', { finish: finishOr((job) => setTimeout(overwrite, 5000, job)) }],
+    [
+      'a lease that expires together with a harmless timeout of the step',
+      { cancel: cancelAnd((job) => setTimeout(overwrite, 60_000, job)), finish: finishOr(() => setTimeout(() => {}, 60_000)) },
+    ],
     ['a timeout that throws', { finish: finishOr(() => setTimeout(timeOut, 1000)) }],
     ['a timeout that rejects', { finish: finishOr(() => void new Promise((resolve) => setTimeout(resolve, 1000)).then(timeOut)) }],
   ])('is prevention in code with %s', async (_, actions) => {

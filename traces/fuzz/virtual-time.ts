@@ -14,6 +14,7 @@ import { type OpenScope, openScope } from '../../core/open-scope.ts'
 import { startRealTimer } from '../../core/timers.ts'
 import { AdapterSet } from '../../races/adapters/adapter-set.ts'
 import { currentContext } from '../../races/scheduler/context.ts'
+import type { PendingStep } from '../../races/scheduler/run.ts'
 import { withSchedulerRuntime } from '../../races/scheduler/runtime.ts'
 import { SteppedRun } from '../../races/stepped-run.ts'
 import { type AnyFunction, Patches } from '../../runtime/patches.ts'
@@ -23,6 +24,9 @@ import { type ClockReading, watchSqliteClock } from './sqlite-readings.ts'
 
 /** The virtual time and the number of timers after which a call counts as waiting for something else. A heartbeat alone never ends. */
 const waitLimits = { ms: 2 ** 31, advances: 100_000 } as const
+
+/** The most timers that one `skip` fires. */
+const maxSkippedTimers = 2500
 
 /** The longest wait of a call with which a run is still repeated in real time. */
 const maxRealWaitMs = 5000
@@ -50,6 +54,8 @@ export class VirtualTime {
   #reading: ClockReading | undefined
   /** The longest virtual time for which a call of the current instance has waited. */
   #longestWaitMs = 0
+  /** The timers that were pending when the latest step began. */
+  #earlierTimers: ReadonlySet<PendingStep> = new Set()
   /** Whether a run has failed in real time too, so that readings without a comparison are no longer suspected. */
   #hasRealFailure = false
 
@@ -126,6 +132,40 @@ export class VirtualTime {
       run.release()
     }
     await new Promise<void>((resolve) => startRealTimer(remainingMs, resolve))
+  }
+
+  /** Marks the start of a step, for `listTimeouts`. */
+  beginStep(): void {
+    this.#earlierTimers = new Set(this.#listTimers())
+  }
+
+  /** Implements `SkippableTime.listTimeouts`. */
+  listTimeouts(): number[] {
+    const started = this.#listTimers().filter((timer) => !timer.repeats && !this.#earlierTimers.has(timer))
+    return started.map(({ dueMs = 0 }) => dueMs - (this.#run?.nowMs ?? 0))
+  }
+
+  /** Implements `SkippableTime.skip`. */
+  async skip(ms: number, mayLeap: boolean): Promise<number> {
+    const run = this.isReal ? undefined : this.#run
+    if (run === undefined) return 0
+    const startMs = run.nowMs
+    const cancelAlarm = run.setAlarm(ms)
+    await run.runUntil(() => run.hasRealIo, ms, maxSkippedTimers)
+    cancelAlarm()
+    if (mayLeap && !run.hasRealIo && run.nowMs < startMs + ms) {
+      run.advanceBy(startMs + ms - run.nowMs)
+      await run.runUntil(() => run.hasRealIo, 0)
+    }
+    if (run.hasRealIo) {
+      this.#isReal = true
+      run.release()
+    }
+    return run.nowMs - startMs
+  }
+
+  #listTimers(): PendingStep[] {
+    return this.isReal ? [] : (this.#run?.listTimers() ?? [])
   }
 
   /** Discards the virtual timers of the current instance. The next call starts a new clock. */
