@@ -63,3 +63,9 @@ export function badArgument(message: string, errorClass: new (message: string) =
 export function isStackOverflow(error: unknown): boolean {
   return error instanceof RangeError && error.message.includes('call stack')
 }
+
+/** Recognizes the errors of `node:assert`, Chai, Vitest and Jest. */
+export function isAssertionError(error: unknown): boolean {
+  const { name, matcherResult } = Object(error)
+  return name === 'AssertionError' || matcherResult !== undefined
+}

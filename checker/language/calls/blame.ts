@@ -1,7 +1,7 @@
 /** Adds the name and source location of the responsible model function to errors. */
 
 import { stripVTControlCharacters } from 'node:util'
-import { isUserError, thrownText, UserError } from '../../../core/errors.ts'
+import { isAssertionError, isUserError, thrownText, UserError } from '../../../core/errors.ts'
 import { throwIfHalted } from '../../../core/halt.ts'
 import { redact } from '../../../core/redact.ts'
 import { kindOf } from '../actions.ts'
@@ -83,10 +83,10 @@ export function blame(error: unknown, where: string): Error {
   return new UserError('model-threw', `${where} threw: ${summarizeException(error)}`)
 }
 
-/** Returns the first line of a message. For `node:assert`, joins the lines, because the values follow the first. */
-function summarizeException(error: unknown): string {
+/** Returns the first line of a message. For an assertion, joins the lines, because the values follow the first. */
+export function summarizeException(error: unknown): string {
   const message = thrownText(error)
-  if ((error as { code?: unknown } | null | undefined)?.code !== 'ERR_ASSERTION') return message.split('\n')[0] as string
+  if (!isAssertionError(error)) return message.split('\n')[0] as string
   // `assert(x)` quotes the file at the position in the compiled code, which is another expression in a TypeScript file.
   if (/^The expression evaluated to a falsy value|^\S+ == true$/.test(message)) return 'assertion failed'
   const joined = redact(stripVTControlCharacters(message)).replace(/\s+/g, ' ').trim()

@@ -198,6 +198,14 @@ export function requireNative(): never {
   throw repeated
 }
 
+/** Aborts the current call and repeats it with real objects for the whole state, unless it has them already. */
+export function requireRealObjects(): void {
+  const call = calls.current
+  if (call === null || call.isCloning || call.isAborted) return
+  call.isCloning = call.needsNative = call.isAborted = true
+  throw repeated
+}
+
 export const outdatedText = 'uses a reference to the state that was saved from an earlier call; store the data in the state instead'
 
 /** Throws an error into the model function. The call fails with it even if the function catches it. */
