@@ -62,6 +62,7 @@ const zodFolder = join('node_modules', 'zod', sep)
 const vendored = [
   { name: 'csv-parse', specifier: 'csv-parse/sync', build: 'dist/cjs/sync.cjs', folder: 'histories/formats/syntax' },
   { name: 'bson', specifier: 'bson', build: 'lib/bson.cjs', folder: 'races/adapters/mongodb' },
+  { name: 'acorn', specifier: 'acorn', build: 'dist/acorn.js', folder: 'core' },
   { name: 'memfs', specifier: 'memfs', folder: 'cluster/files' },
 ]
 /** The dependencies of vendored libraries that serve only functions which we never call. */

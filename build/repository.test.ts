@@ -58,6 +58,7 @@ const isInstalled = (name: string, file: string): boolean =>
   // The build bundles these and the report page's dependencies.
   [
     'zod',
+    'acorn',
     'csv-parse',
     'bson',
     'get-tsconfig',

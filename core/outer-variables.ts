@@ -5,6 +5,7 @@
 
 import { types } from 'node:util'
 import type { Accessor, Closure, ClosureInspector } from './closures.ts'
+import { listUsedNames, parseFunction, type UsedNames } from './function-syntax.ts'
 import { isUserFile } from './package-folders.ts'
 
 export interface OuterVariable {
@@ -51,11 +52,6 @@ const grownSizeMax = 100_000
 /** The cost of reading an object's private fields through the inspector, in members. */
 const privateFieldsSize = 50
 
-const identifiers = /(?<![\w$.])[A-Za-z_$][\w$]*|(?<=\.\.\.)[A-Za-z_$][\w$]*/g
-/** Matches an assignment or an increment. One of the groups has the variable's name, or a pattern that contains it. */
-const assignments =
-  /(?<![\w$.]|\b(?:const|let|var)\s+)(?:([\w$]+)\s*(?:\+\+|--|(?:[-+*/%&|^?]{0,2}|<<|>>>?)=(?![=>]))|([[{][\w$\s,.:]*[\]}])\s*=(?![=>]))|(?:\+\+|--)([\w$]+)(?![\w$.[])/g
-
 export class OuterVariables {
   readonly all: readonly OuterVariable[]
   readonly opaque: readonly OpaqueVariable[]
@@ -64,14 +60,14 @@ export class OuterVariables {
   readonly #isUserFile: (url: string) => boolean
 
   /**
-   * @param onFunction receives the source of each of the user's functions, and the values of the outer variables that it names
+   * @param onFunction receives each of the user's functions, and the values of the outer variables that it names
    * @param ignored an object that is never saved
    * @param isExamined returns whether the functions of a script are the user's
    */
   constructor(
     inspector: ClosureInspector,
     roots: Iterable<unknown>,
-    onFunction?: (source: string, named: ReadonlyMap<string, unknown>) => void,
+    onFunction?: (f: Closure, named: ReadonlyMap<string, unknown>) => void,
     ignored?: object,
     isExamined: (url: string) => boolean = isUserFile,
   ) {
@@ -85,10 +81,12 @@ export class OuterVariables {
     const assigned = new Set<string>()
     for (const holder of functions) {
       if (!this.#isUserCode(holder)) continue
-      const source = Function.prototype.toString.call(holder)
-      for (const [, ...groups] of source.matchAll(assignments)) for (const name of groups.join().match(/[\w$]+/g) ?? []) assigned.add(name)
-      const named = this.#listNamed(holder, source)
-      onFunction?.(source, new Map(named))
+      const tree = parseFunction(holder)
+      const names = tree && listUsedNames(tree)
+      const named = this.#listNamed(holder, names)
+      // A function that cannot be parsed may use and assign everything around it.
+      for (const name of names?.assigned ?? named.map(([one]) => one)) assigned.add(name)
+      onFunction?.(holder, new Map(named))
       for (const [name, value] of named) {
         if (!saved.has(value)) saved.set(value, this.#save(value, sizeMax, functions))
         const initial = saved.get(value)
@@ -167,14 +165,14 @@ export class OuterVariables {
   }
 
   /** Lists the variables that a function names. A module stands for the exports that it names, as in the `db_1.rows` of a compiler. */
-  #listNamed(holder: Closure, source: string): (readonly [name: string, value: unknown])[] {
+  #listNamed(holder: Closure, names: UsedNames | null): (readonly [name: string, value: unknown])[] {
     const scopes = this.#inspector.readScopes(holder)
-    return [...new Set(source.match(identifiers))].flatMap((name) => {
+    return [...new Set(names?.variables ?? scopes.flatMap(Object.keys))].flatMap((name) => {
       const scope = scopes.find((one) => Object.hasOwn(one, name))
       if (scope === undefined) return []
       const value = scope[name]
       if (!isModule(value)) return [[name, value] as const]
-      return Object.keys(value).flatMap((key) => (source.includes(`${name}.${key}`) ? [[key, Reflect.get(value, key)] as const] : []))
+      return Object.keys(value).flatMap((key) => (names?.members.has(`${name}.${key}`) ? [[key, Reflect.get(value, key)] as const] : []))
     })
   }
 

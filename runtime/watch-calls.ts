@@ -20,7 +20,7 @@ export function watchCalls(functions: readonly AnyFunction[], observe: (index: n
   // On Deno, nothing could resume from a `debugger` statement in the user's code.
   session.post('Debugger.setBlackboxPatterns', { patterns: ['^(file|https?):'] })
   for (const [index, f] of functions.entries()) {
-    const [, parameter] = /^function \w*\(([\w$]+)/.exec(String(f)) ?? []
+    const [, parameter] = /^function \w*\(([\w$]+)/.exec(Function.prototype.toString.call(f)) ?? []
     const condition =
       parameter === undefined
         ? `void ${box}.observe(${index})`

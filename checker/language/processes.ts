@@ -4,6 +4,7 @@
  */
 
 import { badModel } from '../../core/errors.ts'
+import { parseFunction } from '../../core/function-syntax.ts'
 import { cloneDeep, isEqual } from '../../core/lodash.ts'
 import { nearest, suggest } from '../../core/names.ts'
 import { validateOptions } from '../../core/options.ts'
@@ -114,8 +115,11 @@ type Process = ProcessState<object>
 
 const endings = ['done', 'crashed']
 
-/** Matches an arrow function whose body is one assignment. It returns the assigned value, which may happen to be a label. */
-const assignmentBody = /^[^=]*=>[\s(]*[\w$.[\]]+\s*=[^=>][^,]*$/
+/** Returns whether a step is an arrow function whose body is one assignment. It returns the assigned value, which may happen to be a label. */
+function isOneAssignment(step: (...given: never[]) => unknown): boolean {
+  const tree = parseFunction(step)
+  return tree?.type === 'ArrowFunctionExpression' && tree.body.type === 'AssignmentExpression'
+}
 
 const optionNames = ['respawns', 'idle', 'fair', 'crashes', 'restarts', 'crashesWith', 'first']
 
@@ -200,7 +204,7 @@ class Processes implements ProcessActions {
     if (fair !== false && (fair !== 'each' || receive === undefined)) requireProcessFairness(where, fair)
     this.usesIds ||= receive !== undefined || mayReadArgument(step.then, 2)
     const next = this.labels[this.labels.indexOf(label) + 1] ?? 'done'
-    const isAssignment = assignmentBody.test(String(step.then))
+    const isAssignment = isOneAssignment(step.then)
     const isDue = (s: StateObject, id: Id): boolean => {
       const at = this.#locals[id - this.first] && this.#find(s, name, id).at
       if (at !== undefined && !endings.includes(at)) this.#requireLabel(at, `${name}[${id - this.first}].at is`)

@@ -6,7 +6,7 @@
  * and rejects the model only if the results differ. It leaves the variables with their last values.
  */
 
-import { ClosureInspector } from '../../core/closures.ts'
+import { type Closure, ClosureInspector } from '../../core/closures.ts'
 import { isUserError, UserError } from '../../core/errors.ts'
 import { type OuterVariable, OuterVariables, type Values } from '../../core/outer-variables.ts'
 import { joinWithAnd } from '../../core/text/quantities.ts'
@@ -76,9 +76,9 @@ class Watch {
     this.#inspector = inspector
     const roots = [...instance.userFunctions, ...Object.values(instance.model.spec)]
     const sources: string[] = []
-    const readFunction = (source: string, named: ReadonlyMap<string, unknown>): void => {
-      sources.push(source)
-      rejectHiddenMessages(instance.model.name, source, named)
+    const readFunction = (f: Closure, named: ReadonlyMap<string, unknown>): void => {
+      sources.push(Function.prototype.toString.call(f))
+      rejectHiddenMessages(instance.model.name, f, named)
     }
     this.#variables = new OuterVariables(inspector, roots, readFunction, calls)
     // The compiler has seen only the functions inside the model.
