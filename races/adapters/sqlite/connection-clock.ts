@@ -15,14 +15,19 @@ interface Calculation {
   safeIntegers?(isEnabled: boolean): unknown
 }
 
+export interface StatementExecution {
+  /** The date that the statement has read from a replaced clock, if it has. */
+  dateMs?: number
+}
+
 type CalculatorClass = new (file: string) => { prepare(sql: string): unknown }
 
 /** The function that marks a connection whose clock is replaced. A connection that is opened again loses them all. */
 const marker = 'counterpoint_clock'
 /** The function that prepares statements on each client's connection with the built-in functions. */
 const calculators = new WeakMap<CalculatorClass, (sql: string) => Calculation>()
-/** The statement that is running, with the date that it has read. */
-let running: { dateMs?: number } | undefined
+/** The execution of the statement that is running. */
+let running: StatementExecution | undefined
 
 /** Replaces a connection's clock if the client and the application allow that, and returns whether it is replaced. */
 export function replaceClock(Client: CalculatorClass, database: Partial<FunctionOwner>, connection: SyncSqliteConnection): boolean {
@@ -45,9 +50,9 @@ export function replaceClock(Client: CalculatorClass, database: Partial<Function
 }
 
 /** Runs a statement, within which the clock stands still, as SQLite's own does. */
-export function runStatement<T>(send: () => T): T {
+export function runStatement<T>(execution: StatementExecution, send: () => T): T {
   const outer = running
-  running ??= {}
+  running = execution
   try {
     return send()
   } finally {

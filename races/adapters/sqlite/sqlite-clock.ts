@@ -53,7 +53,8 @@ export class SqliteClock {
     const uses = sql === undefined || isSetup ? undefined : this.inspectSync(run, connection, sql)
     const statement = sql ?? 'one that was prepared before the search'
     if (uses?.compares) noteRealComparison(run, statement, 'its SQLite client, whose clock cannot be replaced')
-    const reads = uses?.reads ?? (sql === undefined || findClockAnalysis('sqlite', this.#querySchema(connection)).inspect(sql).reads)
+    const isKnown = sql !== undefined && connection !== undefined
+    const reads = !isKnown || (uses ?? findClockAnalysis('sqlite', this.#querySchema(connection)).inspect(sql)).reads
     if (reads) callClock.strayReadings.push({ statement, skippedMs: isSetup ? undefined : callClock.skippedMs })
   }
 

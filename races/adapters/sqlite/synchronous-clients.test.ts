@@ -21,6 +21,8 @@ describe.each(Object.entries(clients))('the tables of %s', (name, Client) => {
     void db.exec(`pragma synchronous = off; create table if not exists wallets (cents int); delete from wallets; insert into wallets values (${cents});
       create table if not exists entries (id integer primary key, who text); delete from entries`)
   const prepareWrite = (db: Libsql.Database) => db.prepare('update wallets set cents = cast(? as int) + 1')
+  /** Shows the search a connection of node:sqlite, which it cannot find by itself. */
+  const reveal = (db: Libsql.Database): unknown => name === 'node:sqlite' && db.exec('select 1')
   const twice = (call: (who: string) => Promise<unknown>) => ({ ann: () => call('ann'), bob: () => call('bob') })
 
   async function deposit(db: Libsql.Database, write = prepareWrite(db)): Promise<void> {
@@ -96,10 +98,12 @@ describe.each(Object.entries(clients))('the tables of %s', (name, Client) => {
     const db = new Client(':memory:')
     reset(db)
     const [clear, read, write] = [db.prepare('update wallets set cents = 0'), db.prepare('select cents from wallets'), prepareWrite(db)]
-    const search = (call: () => Promise<unknown>) => checkRaces({ setup: () => void clear.run(), calls: twice(call) })
+    const search = (call: () => Promise<unknown>) => checkRaces({ setup: () => void [reveal(db), clear.run()], calls: twice(call) })
     const readCents = () => (read.get() as { cents: number }).cents
     await raceOf(search(async () => void write.run([readCents(), await fetchRate()][0])))
     expect(await search(() => fetchRate().then(() => void write.run(readCents())))).toMatchObject({ exhausted: true })
+    const unseen = checkRaces({ setup: () => void clear.run(), calls: twice(() => fetchRate().then(() => void write.run('1'))) })
+    await (name === 'node:sqlite' ? expect(unseen).rejects.toThrow('prepared before the search') : unseen)
     db.close()
   })
 
@@ -116,13 +120,14 @@ describe.each(Object.entries(clients))('the tables of %s', (name, Client) => {
       onTestFinished(() => void db.close())
       db.exec(schema)
       const [clear, take, ask] = [db.prepare('delete from leases'), db.prepare('insert into leases (id) values (1)'), db.prepare(sql)]
+      const setup = () => void [reveal(db), clear.run()]
       const answer = () => hasEnded(ask.get() as Lease | undefined)
       async function hold() {
         await sleep(3_600_000)
         take.run()
         return [answer(), await sleep(60_000).then(answer)]
       }
-      return checkRaces({ setup: () => void clear.run(), calls: { hold }, check: (_, { hold }) => expect(hold).toEqual(expected) })
+      return checkRaces({ setup, calls: { hold }, check: (_, { hold }) => expect(hold).toEqual(expected) })
     }
 
     it.each<[string, string, (row: Lease | undefined) => boolean]>([

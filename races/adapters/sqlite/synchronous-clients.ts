@@ -13,7 +13,7 @@ import { currentCall, rawContext, runOutside } from '../../scheduler/context.ts'
 import type { Run } from '../../scheduler/run.ts'
 import type { AdapterEnvironment, AdapterSession } from '../adapter.ts'
 import type { ChangedTables, SqliteRow, SyncSqliteConnection } from './changed-tables.ts'
-import { replaceClock, runStatement } from './connection-clock.ts'
+import { replaceClock, runStatement, type StatementExecution } from './connection-clock.ts'
 import type { SqliteClock } from './sqlite-clock.ts'
 import { isQuery, parseSqlite, preparedEarlier } from './statements.ts'
 
@@ -66,6 +66,7 @@ export function adaptSynchronousClients(
   const discovered = new Map<DatabaseClass, readonly ClientConnection[]>()
   let isCompared = false
   let hasPatchedBuiltin = false
+  let builtinClient: DatabaseClass | undefined
   /** The copies of better-sqlite3 that are not patched yet, and whether the application has loaded its addon. */
   const unpatched: DatabaseClass[] = []
   let hasAddon = false
@@ -121,7 +122,8 @@ export function adaptSynchronousClients(
     const sql = text === undefined || run === undefined ? undefined : parse(text)
     const isWatched = run !== undefined && isCompared && (sql === undefined || !isQuery(sql))
     if (isWatched) for (const candidate of candidates) tables.prepareSync(run, candidate, sql)
-    const execute = (): unknown => runStatement(send)
+    const execution: StatementExecution = {}
+    const execute = (): unknown => runStatement(execution, send)
     const before = text === undefined ? candidates.map(countExecutions) : []
     try {
       const isLost = isWatched && connection === undefined && sql?.changesRows !== false
@@ -133,7 +135,7 @@ export function adaptSynchronousClients(
       })
       const known = found.length === 1 ? (found[0] as Origin) : origin
       if (known !== origin) origins.set(statement as Statement, known)
-      const mayBeReal = realClocks.length > 0 || (connection === undefined && !discovered.get(Client)?.length)
+      const mayBeReal = execution.dateMs === undefined && (realClocks.length > 0 || connection === undefined)
       if (mayBeReal && (run !== undefined || owner.phase === 'setup')) clock.checkSync(owner, known.connection, known.sql)
     }
   }
@@ -141,10 +143,10 @@ export function adaptSynchronousClients(
   /** Lists the connections to which a statement that was prepared before the search may belong. */
   function listConnections(Client: DatabaseClass): ClientConnection[] {
     const listInstances = (): ClientConnection[] => {
-      const inspector = probeHost().hasAsyncHooks ? ClosureInspector.open() : null
+      // The heap also holds V8's uninitialized template of the native class of node:sqlite, on which a method would crash the process.
+      const inspector = probeHost().hasAsyncHooks && Client !== builtinClient ? ClosureInspector.open() : null
       try {
-        // The prototype of a subclass is listed too.
-        const databases = inspector?.listInstances(Client.prototype).filter((one) => !Object.hasOwn(one, 'constructor')) ?? []
+        const databases = inspector?.listInstances(Client.prototype).filter((one) => Object.hasOwn(one, 'open')) ?? []
         return (databases as Database[]).map((database) => getOrMake(connections, database, () => createConnection(Client, database)))
       } finally {
         inspector?.close()
@@ -165,7 +167,7 @@ export function adaptSynchronousClients(
         ? candidates.length === 0
         : (Object(result).changes ?? (statement.sourceSQL !== undefined && [result ?? []].flat().length))
     if (connection !== undefined) origins.set(statement, { connection })
-    else if (hasChanged) run.addUnseen(preparedEarlier)
+    else if (hasChanged) run.addUnseen(`${preparedEarlier} (let setup call exec on its connection)`)
     return result
   }
 
@@ -180,7 +182,8 @@ export function adaptSynchronousClients(
     if (hasPatchedBuiltin || !mayBeLoaded) return
     hasPatchedBuiltin = true
     const builtin = process.getBuiltinModule('node:sqlite') as { DatabaseSync: DatabaseClass } | undefined
-    if (builtin !== undefined) patchClient(builtin.DatabaseSync)
+    builtinClient = builtin?.DatabaseSync
+    if (builtinClient !== undefined) patchClient(builtinClient)
   }
 
   const bunSqlite = 'Bun' in globalThis ? (process.getBuiltinModule('bun:sqlite') as { Database: DatabaseClass }) : undefined
