@@ -108,7 +108,13 @@ export class RaceClock implements VirtualClock {
    * @param readVirtualMs returns the time that timers have skipped since the start of the calls
    * @param timeScale see `RunSettings.timeScale`
    */
-  constructor(readVirtualMs: () => number, motion: ClockMotion | undefined, database: DatabaseClockMode | undefined, timeScale?: number, offsetMs = 0) {
+  constructor(
+    readVirtualMs: () => number,
+    motion: ClockMotion | undefined,
+    database: DatabaseClockMode | undefined,
+    timeScale?: number,
+    offsetMs = 0,
+  ) {
     this.#timeScale = timeScale
     this.#offsetMs = offsetMs
     this.#database = database

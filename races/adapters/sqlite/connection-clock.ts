@@ -62,7 +62,8 @@ export function runStatement<T>(execution: StatementExecution, send: () => T): T
 
 function readDateMs(): number {
   const run = rawContext()?.call.run
-  const read = (): number => (run === undefined ? realDateNow() : run.phase === 'running' ? run.callClock.scaleDate(run.callClock.readDate()) : Date.now())
+  const read = (): number =>
+    run === undefined ? realDateNow() : run.phase === 'running' ? run.callClock.scaleDate(run.callClock.readDate()) : Date.now()
   if (running === undefined) return read()
   running.dateMs ??= read()
   return running.dateMs
