@@ -35,8 +35,8 @@ export class ChangedFiles {
    */
   readonly #isTemporary: Map<string, boolean> = new Map()
 
-  /** The names of the files that look like logs, but that the application reads, as it does a write-ahead log. */
-  readonly #readLogs: Set<string> = new Set()
+  /** The names of the files that look like logs, but that the application reads, as it does a write-ahead log, or replaces. */
+  readonly #dataLogs: Set<string> = new Set()
 
   /** The directories that the first run uses, each as its segments. */
   readonly #directories: Map<string, string[]> = new Map()
@@ -52,14 +52,14 @@ export class ChangedFiles {
     if (this.#stableNames === undefined) this.#directories.set(directory, directory.split(sep))
   }
 
-  /** Records that `setup` or a call opens a file for reading. */
-  noteRead(path: string): void {
-    if (hasLogName(path)) this.#readLogs.add(basename(path))
+  /** Records that a file is no log, because `setup` or a call reads it, or a call replaces it. */
+  noteData(path: string): void {
+    if (hasLogName(path)) this.#dataLogs.add(basename(path))
   }
 
   /** Returns whether a file is a log. Logs are not compared, because their lines depend on the schedule and nothing depends on them. */
   isLog(path: string): boolean {
-    return hasLogName(path) && !this.#readLogs.has(basename(path))
+    return hasLogName(path) && !this.#dataLogs.has(basename(path))
   }
 
   /**
