@@ -12,6 +12,7 @@ import { execFileSync } from 'node:child_process'
 import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
 import { dirname, isAbsolute, join, posix, resolve, sep } from 'node:path'
+import { transformSync } from 'esbuild'
 import { type Plugin, type PluginContext, type RolldownOutput, rolldown } from 'rolldown'
 import { compilerNotice } from '../checker/wasm/bytes.ts'
 import { getOrMake } from '../core/get-or-make.ts'
@@ -165,7 +166,15 @@ async function bundle(format: 'esm' | 'cjs', entries: readonly string[], prefix:
 /** Returns a library as one CommonJS file that starts with its notices. */
 async function vendorLibrary(name: string, prebuilt: string | undefined): Promise<string> {
   const source = locatePackage(name)
-  if (prebuilt !== undefined) return formatNoticeComment([source]) + readFileSync(join(source, prebuilt), 'utf8')
+  if (prebuilt !== undefined) {
+    // Only comments and white space are removed, so stacks keep their names.
+    const { code } = transformSync(readFileSync(join(source, prebuilt), 'utf8'), {
+      minifyWhitespace: true,
+      legalComments: 'none',
+      lineLimit: 200,
+    })
+    return formatNoticeComment([source]) + code
+  }
   const emptyModule = '\0empty'
   const omitUnused: Plugin = {
     name: 'omit-unused',
