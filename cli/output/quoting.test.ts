@@ -59,7 +59,7 @@ describe.each(["it's new", "'$(echo a)' `echo b` *", 'a  "b"\\', "a\u200d'; echo
     it('survives in a suggested --initial, and in the list of options used', async () => {
       const option = paste((await verify({ value: text })).stdout, /--initial .*/)
       expect(option).toEqual(['--initial', JSON.stringify(text)])
-      const { status, stdout } = await verify({ value: text }, ...option)
+      const { status, stdout } = await verify({ value: text }, ...option, '--accept', 'unread-updates')
       expect([status, paste(stdout, /--initial .*'/)]).toEqual([0, option])
     })
 

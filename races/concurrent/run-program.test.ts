@@ -150,7 +150,7 @@ describe('runProgram', () => {
       '1 invoke acquire',
       '0 ok acquire',
     ])
-    expect(verify(history, mutex).verdict).toBe('holds')
+    expect(verify(history, mutex, { accept: ['unread-updates'] }).verdict).toBe('holds')
   })
 
   it('runs other clients while a dependency is blocked', async () => {

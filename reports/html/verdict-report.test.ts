@@ -206,7 +206,7 @@ describe('the report of a history', () => {
       ['linearizable', 'regular', 'eventual', 'no-lost-writes'].map((level) => [level, 'bad']),
     )
     expect(report.header.facts).toContainEqual({ name: 'violated', value: 'linearizable, regular, eventual, no-lost-writes' })
-    const good = reportOf(file('one.edn', done(0, 'write', '1')), { levels: levelNames })
+    const good = reportOf(file('one.edn', [...done(0, 'write', '1'), ...done(0, 'read', 'nil', '1')]), { levels: levelNames })
     expect(good.views).toHaveLength(1)
     expect(good.header.tone).toBe('good')
   })
