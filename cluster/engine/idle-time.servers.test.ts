@@ -23,7 +23,7 @@ const worker = `import pg from 'pg'
       const heartbeat = setInterval(() => query('update job set due = now() + $1::interval', LEASE), Number(HEARTBEAT_MS))
       await (HANGS && job.starts === 1 ? new Promise(() => {}) : sleep(WORK_MS))
       clearInterval(heartbeat)
-      await query('update job set done = true')
+      await query('update job set done = true, ends = ends + 1')
     }
     process.exit(0)
   }
@@ -31,11 +31,11 @@ const worker = `import pg from 'pg'
 const allDone = ({ db }: Untyped) => db[0].state[0].done
 
 function check(env: Record<string, string | number>, delay = '0 s', more: object = {}) {
-  const prepare = `create table job as select now() + '${delay}' due, 0 starts, false done; create table presence as select now() seen`
+  const prepare = `create table job as select now() + '${delay}' due, 0 starts, 0 ends, false done; create table presence as select now() seen`
   return checkCluster({
     programs: {
       worker: { entry: createProject({ 'worker.mjs': worker })('worker.mjs'), count: 2, env },
-      db: { server: 'postgres', prepare, observe: 'select starts, done from job' },
+      db: { server: 'postgres', prepare, observe: 'select starts, ends, done from job' },
     },
     eventually: { allDone },
     faults: [],
@@ -83,9 +83,9 @@ describe.skipIf(note !== '')(`a cluster with a database${note}`, () => {
   it('measures the recovery from each fault, and stalls a worker for longer than its lease', async () => {
     const env = { LEASE: '4 h', POLL_MS: 60_000 }
     expect((await check(env, '0 s', { faults: ['crash'], runs: 8 })).summary).toMatch(/Longest recovery: outage \d+ \w+, crash [45] h\./)
-    const finishedOnce = { always: { fenced: ({ db }: Untyped) => db[0].state[0].starts <= 1 } }
-    const stalls = check(env, '0 s', { faults: ['pause'], runs: 6, ...finishedOnce })
-    await expect(stalls).rejects.toThrow(/^fenced is violated.*is paused for/s)
+    const finishedOnce = { always: { fenced: ({ db }: Untyped) => db[0].state[0].ends <= 1 } }
+    const stalls = check(env, '0 s', { faults: ['crash', 'pause'], runs: 20, ...finishedOnce })
+    await expect(stalls).rejects.toThrow(/^fenced is violated.*is paused for [\d,]{9,} ms/s)
   })
 
   describe('after a deployment', () => {

@@ -171,6 +171,12 @@ describe('an uncaught error of a program', () => {
     expect(message).toMatch(/1 other failure.*noFailure is violated: app throws Error: unhandled/s)
   })
 
+  it('is reported in place of the crash loop that it causes, unless it is accepted', async () => {
+    const options = createOptions("throw new Error('no configuration')")
+    expect((await fail(options)).findings).toMatchObject([{ name: 'app throws Error: no configuration' }])
+    expect((await fail({ ...options, accept: ['noFailure'] })).message).toContain('again and again')
+  })
+
   it('is named in the progress before it is shrunk', async () => {
     const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
     vi.stubEnv('COUNTERPOINT_PROGRESS', '1')
