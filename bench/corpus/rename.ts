@@ -62,7 +62,7 @@ const dataFile = /^[\w-]+\.(json|txt)$/
 /** Imports a renamed copy of a module. It lies beside this file, so that it resolves packages as the original does. */
 export async function importRenamed(url: URL, vocabulary: Vocabulary): Promise<RenamedModule> {
   const { code, names } = await renameSource(await bundleSubject(fileURLToPath(url)), vocabulary)
-  const folder = mkdtempSync(fileURLToPath(new URL('renamed-', import.meta.url)))
+  const folder = mkdtempSync(fileURLToPath(new URL('renamed-copy-', import.meta.url)))
   try {
     writeFileSync(join(folder, vocabulary.sourceFile), code)
     return { exports: await import(pathToFileURL(join(folder, vocabulary.sourceFile)).href), names }
