@@ -93,7 +93,7 @@ export function runReadmeExamples({ command, imports, settings }: TestRunner, pa
   const race = readFileSync(join(folder, 'prelude.js'), 'utf8') + readReadmeExample('race')
   expectText(runTest(race, 0, { BOOKING: 'atomic' }), 'no seat is sold twice')
   const report = runTest(race, 1, { BOOKING: 'racy' })
-  expectText(report, 'no serial order has these results')
+  expectText(report, 'but the results are not')
   expectText(report, 'bookings.js:')
 
   writeFileSync(join(folder, 'cache.js'), readCodeBlocks('tutorial/first-object.md')[0]?.text ?? '')

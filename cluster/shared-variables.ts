@@ -46,12 +46,13 @@ export class SharedVariables {
   }
 
   private constructor(options: AnyClusterOptions, inspector: ClosureInspector) {
-    const { start, calls = {} } = options
+    const { start, calls = {}, beforeRun } = options
     const callers = Object.values(calls).map((call) => (typeof call === 'function' ? call : call.run))
     const properties = Object.values(listProperties(options))
     this.#inspector = inspector
     this.#testUrls = new Set([...callers, ...properties].map((f) => inspector.findScriptUrl(f)).filter(Boolean))
-    this.#variables = new OuterVariables(inspector, [...callers, start])
+    // A variable that only `beforeRun` assigns has another value in each run.
+    this.#variables = new OuterVariables(inspector, [...callers, start, beforeRun])
     const observed = new OuterVariables(inspector, properties)
     const isIntended = ({ name, holder }: OuterVariable | OpaqueVariable, value: unknown): boolean =>
       observed.all.some((other) => other.name === name && other.initial.value === value) ||
