@@ -135,7 +135,7 @@ export class SampleReview {
 
   /** Records a call that is not required to settle. */
   addBlockingCall(name: string, isAccepted: boolean): void {
-    const note = `${name} can wait for ever even without faults, so it was not required to settle.`
+    const note = `${name} can wait forever even without faults, so it was not required to settle.`
     if (isAccepted) this.addAcceptedFinding(nameBlockedCall(name))
     else if (!this.#coverage.notes.includes(note)) this.#coverage.notes.push(note)
   }

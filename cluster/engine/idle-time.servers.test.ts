@@ -62,7 +62,7 @@ describe.skipIf(note !== '')(`a cluster with a database${note}`, () => {
     expect((await check({ WORK_MS: 2 * 3_600_000 }, '0 s', startedOnce)).gaps).toEqual([])
   })
 
-  it('reports a worker that hangs and renews its lease for ever', async () => {
+  it('reports a worker that hangs and renews its lease forever', async () => {
     await expect(check({ HANGS: 1 })).rejects.toThrow(/^allDone is violated: it does not hold \d+ h after/)
   })
 

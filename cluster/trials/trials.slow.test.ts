@@ -121,7 +121,7 @@ describe('the final calls', () => {
       order: { nodes: 'app', run: (node: Untyped, id: number) => node.order(id) },
       take: { nodes: 'app', run: (node: Untyped) => node.take() },
     }
-    expect((await check(source, { calls })).summary).toContain('take can wait for ever even without faults')
+    expect((await check(source, { calls })).summary).toContain('take can wait forever even without faults')
   })
 
   it('do not hide work that only a later call wakes up', async () => {
