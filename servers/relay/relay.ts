@@ -12,27 +12,66 @@ import { badOption, type UserError } from '../../core/errors.ts'
 import type { Gap } from '../../core/gaps.ts'
 import { redactUrl } from '../../core/redact.ts'
 
-export interface Relay {
-  /** The port on which the node listens. */
-  readonly port: number
-  /** The gap of the first request that may have read the server's real clock. */
-  readonly clockGap?: Gap | undefined
-  /** Ends all sessions, and restores the data that `prepare` has left. `seed` determines the random numbers of the next run. */
-  reset(seed: number): Promise<void>
-  /** Begins a life of the node. The sessions of the previous life end as in a crash, and committed data stays. */
+/** The part of a relay that serves one node: the primary or a replica. */
+export interface RelayNode {
+  /** Begins a life of the node. */
   start(clock: RelayClock): Promise<void>
+  /** Ends a life of the node, and its sessions, as a crash does. Committed data stays, unless the real server would lose it in any crash. */
+  stop(): Promise<void>
   /** Creates the session of a new connection. It does no I/O. */
   accept(client: RelayClient): RelaySession
   /** Returns whether the result of `observe` may differ from the previous one. It is false if the user has given no `observe`. */
   isObservationStale(dateMs: number): boolean
   /** Returns the state that properties see. */
   observe(dateMs: number): Promise<unknown>
+}
+
+/** The relay of a primary. A *position* is a number of commits since `reset`, and stands for the data after the last of them. */
+export interface Relay extends RelayNode {
+  /** The port on which the primary and its replicas listen. */
+  readonly port: number
+  /** The replicas, in the order of `RelayOptions.replicas`. */
+  readonly replicas: readonly RelayReplica[]
+  /** The gap of the first request that may have read the server's real clock. */
+  readonly clockGap?: Gap | undefined
+  /**
+   * Ends all sessions, and restores the data that `prepare` has left, which is position 0, on the primary and its replicas. `seed` determines
+   * the random numbers of the next run.
+   */
+  reset(seed: number): Promise<void>
+  /** Returns the commits since the last call, in order. There are none without a replica or `losesUnsyncedWrites`. It does no I/O. */
+  takeCommits(): RelayCommit[]
+  /**
+   * Gives the stopped primary the data of an earlier position. That takes the next position, which `takeCommits` does not report, and every
+   * replica moves there at once. The position is never below the result of an earlier call.
+   * @returns the new position
+   */
+  rewind(position: number): Promise<number>
   /** Called after a run without a violation. It throws if the run has shown a mistake in the options. */
   reviewRun?(): Promise<void>
   /** Returns sentences for the warnings of the summary. It is called before `close`. */
   listWarnings?(): string[]
   /** Removes everything that the relay has created on the server. */
   close(): Promise<void>
+}
+
+/** A read-only node whose data is that of an earlier position of its primary. The position outlasts a crash. */
+export interface RelayReplica extends RelayNode {
+  /** It only rises within a run. The relay raises it by itself at a commit that a replica cannot lack, such as a change of the schema. */
+  readonly position: number
+  /** Applies the commits up to a position, unless it has them. The primary learns of that at once, and answers the requests that wait for it. */
+  apply(position: number): Promise<void>
+}
+
+/** A transaction, command or script that has changed the primary's data. */
+export interface RelayCommit {
+  readonly position: number
+  /** The requests of the transaction, of which the last has committed it. */
+  readonly requests: readonly RelayRequest[]
+  /** The time after which the commit and all earlier ones survive a loss of power. It is 0 for a synchronous commit. */
+  readonly syncDelayMs: number
+  /** Whether every replica has received the commit, though it may not have applied it, so that it survives a failover. */
+  readonly isReceived?: boolean
 }
 
 /** The virtual time of one life of the node. */
@@ -104,6 +143,12 @@ export interface RelayOptions<Prepare, Observe> {
   readonly signal?: AbortSignal | undefined
   readonly prepare: Prepare | undefined
   readonly observe: Observe | undefined
+  /** The options of each replica. `host` is its name in the cluster. */
+  readonly replicas: readonly { readonly context: string; readonly host: string; readonly observe: Observe | undefined }[]
+  /** The primary's name in the cluster. */
+  readonly host: string
+  /** Whether a crash may lose the commits of their `syncDelayMs`, so that `rewind` must work even without a replica. */
+  readonly losesUnsyncedWrites: boolean
   /** The date at which `prepare` runs, shortly before that at which every run begins. */
   readonly preparedAtMs: number
   /** Calls the user's `prepare` with that date and with seeded randomness, so that it stores the same data in every check. */
