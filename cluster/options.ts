@@ -13,7 +13,7 @@ import { isSpec, type Spec } from '../properties/spec.ts'
 import { stepNumberRule } from '../runtime/breakpoint.ts'
 import { type CallSummary, type ClusterConsistency, validateConsistency } from './consistency-options.ts'
 import type { ClusterDisk, Untyped } from './disk.ts'
-import { selectableFaults } from './engine/plan.ts'
+import { replicaFaults, selectableFaults } from './engine/plan.ts'
 import type { RunSample } from './engine/sample.ts'
 import type { ClusterFiles } from './files/cluster-files.ts'
 import { type ClusterModelOptions, validateModelOptions } from './model-options.ts'
@@ -108,8 +108,8 @@ export interface SharedClusterOptions<Node> extends Pick<RecorderOptions, 'error
    * as `lmdb`. `noFailure` stands for every uncaught error of a program.
    */
   readonly accept?: readonly string[]
-  /** The kinds of fault to inject. Defaults to all that the network allows, but `halfOpen` and `stop` only for programs. */
-  readonly faults?: readonly (typeof selectableFaults)[number][]
+  /** The kinds of fault to inject. Defaults to all that the network allows, but `halfOpen` and `stop` only for programs, and never `failover`. Replicas always `lag`. */
+  readonly faults?: readonly (typeof selectableFaults | typeof replicaFaults)[number][]
   /** With `fifo`, the messages that one node sends to another are never reordered or duplicated. They can still be lost. */
   readonly network?: 'unordered' | 'fifo'
   /**
@@ -278,9 +278,14 @@ export function validateClusterOptions(options: AnyClusterOptions): void {
   const { programs, calls = {}, faults, loseUnsyncedWrites } = options
   if (programs !== undefined) validatePrograms(programs, maxNodes)
   if (programs !== undefined && options.nodes !== undefined) fail('nodes does not apply to programs; give each program a count')
-  for (const fault of faults ?? [])
-    if (!selectableFaults.includes(fault))
-      fail(`unknown fault "${fault}"${/skew|clock/i.test(fault) ? '; set clockSkewMs instead' : suggest(fault, selectableFaults)}`)
+  const known = [...selectableFaults, ...replicaFaults]
+  const hasReplica = Object.values(programs ?? {}).some(({ replicaOf }) => replicaOf !== undefined)
+  for (const fault of faults ?? []) {
+    if (!known.includes(fault))
+      fail(`unknown fault "${fault}"${/skew|clock/i.test(fault) ? '; set clockSkewMs instead' : suggest(fault, known)}`)
+    if (!hasReplica && replicaFaults.some((kind) => kind === fault))
+      fail(`the fault "${fault}" needs a replica; add a program such as replica: { replicaOf: 'db' }`)
+  }
   if (programs === undefined && faults?.includes('stop')) fail('the fault "stop" sends SIGTERM, which only programs can receive; remove it')
   if (options.skipProperties !== undefined && options.raft === undefined) fail('skipProperties applies only to raft; remove it')
   if (loseUnsyncedWrites && faults?.includes('crash') === false) fail('loseUnsyncedWrites needs crashes; add "crash" to faults')

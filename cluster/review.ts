@@ -124,7 +124,7 @@ export class SampleReview {
     const { eventually, consistency } = this.#test.options
     this.addRun(run)
     trials.made++
-    if (isCutShort || ![...effectiveSteps].some(isUnannounced)) trials.missed++
+    if (isCutShort || ![...effectiveSteps].some((step) => step.kind !== 'call' && isUnannounced(step))) trials.missed++
     else if ((eventually ?? consistency) !== undefined)
       trials.recoveryMs[fault] = Math.max(trials.recoveryMs[fault] ?? 0, recovery.longestMs.any)
   }
@@ -231,6 +231,8 @@ export class SampleReview {
   conclude(probe: PropertyProbe, gaps: readonly Gap[], remarks: readonly string[]): ClusterResult {
     if (this.#coverage.sample.messages === 0 && this.#nodes > 1)
       this.#coverage.notes.push('The nodes exchanged no message, so no protocol was tested.')
+    if (this.#faults.includes('lag') && !this.#faults.includes('failover'))
+      this.#coverage.notes.push("No replica took over from its primary; list 'failover' in faults to test that.")
     const untested = this.#explainUntested(probe.listUntested())
     const misspellings = probe.listGaps()
     if (misspellings.length === 0) this.#requireActivity(untested)

@@ -3,7 +3,7 @@
 import { stripVTControlCharacters } from 'node:util'
 import { match } from 'ts-pattern'
 import type { Json } from '../../core/json.ts'
-import { formatCount } from '../../core/text/quantities.ts'
+import { formatCount, joinWithAnd } from '../../core/text/quantities.ts'
 import { enterDirectly, type StepEntry } from '../../runtime/breakpoint.ts'
 import { locateCaller } from '../../runtime/caller-files.ts'
 import type { ReplyText, RequestText } from '../../servers/relay/relay.ts'
@@ -26,8 +26,35 @@ interface Located {
 export interface LoggedExchange {
   readonly request: RequestText
   reply?: ReplyText
+  /** The time at which the request has committed a change. It is known only if the database can lag or lose commits. */
+  committedMs?: number
   /** The line of code that awaits the reply, or else the one that wrote the request. */
   [sourceLine]?: string | undefined
+}
+
+export interface LoggedCommit {
+  /** The number of the commit in its run. */
+  readonly position: number
+  readonly atMs: number
+  /** The requests of the transaction. */
+  readonly exchanges: readonly LoggedExchange[]
+}
+
+/** A request that has reached a replica before some earlier commits. */
+export interface StaleRead {
+  readonly atMs: number
+  readonly replica: number
+  readonly exchange: LoggedExchange
+  readonly lacked: readonly LoggedCommit[]
+}
+
+/** The commits that a crash or a failover has lost. */
+export interface CommitLoss {
+  readonly atMs: number
+  readonly primary: number
+  /** See `Incarnation.successor`. */
+  readonly successor: number | undefined
+  readonly lost: readonly LoggedCommit[]
 }
 
 /** A TCP segment. Its connection may change it until the run ends. */
@@ -110,7 +137,7 @@ export interface LoggedStep {
 /** The size of a cluster, and the names of its nodes. */
 interface NodeNames {
   readonly plan: { readonly nodes: number }
-  readonly roles: object | undefined
+  readonly roles: readonly { readonly primary?: number }[] | undefined
   nameOf(node: number): string
 }
 
@@ -123,6 +150,8 @@ interface LoggedRun extends NodeNames {
 /** Collects the steps of one run. */
 export class RunLog {
   readonly steps: LoggedStep[] = []
+  readonly staleReads: StaleRead[] = []
+  readonly losses: CommitLoss[] = []
   /** The longest time for which a steering has held back a message, and a timer that was due. */
   readonly longestHoldsMs: { message: number; timer: number } = { message: 0, timer: 0 }
   /** The `serial` of a step before which the run stops in the debugger, and the function that stops it. */
@@ -188,6 +217,10 @@ export class RunLog {
       this.beginStep(fault.node, isInHandler ? 'crashes in that handler' : 'crashes', { isLandmark: true, isDown: true })
       return
     }
+    if (fault.kind === 'failover') {
+      this.beginStep(fault.node, `fails over to ${listReplicas(fault, this.#run)}`, { isLandmark: true, isDown: true })
+      return
+    }
     // Only a crash ends the handler that it interrupts. Otherwise the handler's step must remain the current one.
     const interrupted = isInHandler ? this.steps.splice(-1) : []
     this.beginStep(null, describeFault(fault, this.#run), { isLandmark: true })
@@ -242,8 +275,18 @@ export function describeFault(fault: PlannedFault, names: NodeNames): string {
     .with('halfOpen', () => `${messages} are lost, and their connections die silently,`)
     .with('duplicate', () => `${messages} are duplicated`)
     .with('delay', () => `${messages} are up to ${formatMs(amountMs)} late`)
+    .with(
+      'lag',
+      () => `commits ${amountMs < fault.durationMs ? `take ${formatMs(amountMs)} to` : 'do not'} reach ${listReplicas(fault, names)}`,
+    )
+    .with('failover', () => `${node} fails over to ${listReplicas(fault, names)}, and is down`)
     .exhaustive()
   return Number.isFinite(fault.durationMs) ? `${what} for ${formatMs(fault.durationMs)}` : `${what} from then on`
+}
+
+function listReplicas(fault: PlannedFault, names: NodeNames): string {
+  const isStruck = (node: number): boolean => names.roles?.[node]?.primary === fault.node && sideOf(fault, node, names.plan.nodes) === 'far'
+  return joinWithAnd([...new Array(names.plan.nodes).keys()].filter(isStruck).map((node) => names.nameOf(node)))
 }
 
 function describeLinks(fault: PlannedFault, names: NodeNames): string {

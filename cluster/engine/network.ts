@@ -11,6 +11,8 @@ export interface OrderedChannel {
   lastArrivalMs: number
   /** Whether a partition holds messages back, as TCP's retransmissions do, instead of losing them. */
   readonly retransmits: boolean
+  /** Whether it carries the commits of a primary to a replica. It loses nothing, since a broken stream resumes where it has ended. */
+  readonly isReplication?: boolean
 }
 
 export interface MessageFate {
@@ -51,9 +53,11 @@ export class LinkFaults {
       const { kind, amountMs } = fault
       const isExempt =
         (from === to && kind !== 'delay') || (kind === 'duplicate' && channel !== undefined) || (kind === 'halfOpen' && !mayVanish)
-      if (isExempt || this.#isSpared(from, kind) || this.#isSpared(to, kind)) continue
+      const isOtherKind = channel?.isReplication ? kind === 'drop' : kind === 'lag'
+      if (isExempt || isOtherKind || this.#isSpared(from, kind) || this.#isSpared(to, kind)) continue
       if (!affectsLink(fault, from, to, this.#plan.nodes) || !random.chance(fault.rate)) continue
       if (kind === 'delay') fate.arrivalMs += drawDelay(amountMs, random)
+      else if (kind === 'lag') fate.arrivalMs += Math.min(amountMs, fault.atMs + fault.durationMs - nowMs)
       else if (kind === 'duplicate') fate.duplicateMs = nowMs + drawDelay(random.pick([this.#plan.latencyMs, amountMs]), random)
       else if (kind === 'partition' && channel?.retransmits) fate.arrivalMs += fault.atMs + fault.durationMs - nowMs
       else fate.lostTo = kind

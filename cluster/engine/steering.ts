@@ -1,6 +1,6 @@
 /**
  * Lets a trace choose the events of a simulated run, with these operations: deliver or drop a message, advance a node until it sends, make
- * a call, crash or restart a node, and let time pass.
+ * a call, crash or restart a node, fail over to a replica, and let time pass.
  *
  * Messages stay in flight until a step delivers them, and a node's timers wait until a step advances that node. All nodes share the
  * simulator's clock, so a timer can be late, as in a paused process, but is never early. Whatever needs no decision happens within the
@@ -12,7 +12,7 @@ import type { Json } from '../../core/json.ts'
 import type { RunLog } from './log.ts'
 import { formatMs, type LoggedSegment } from './log.ts'
 import type { OrderedChannel } from './network.ts'
-import { type MessageStep, type PlannedFault, plainFault, type SteeredStep } from './plan.ts'
+import { type MessageStep, type PlannedFault, plainFault, type SteeredStep, selectLink } from './plan.ts'
 import type { ClusterSimulator, ClusterWorkload, EventHolder, Incarnation, PendingTimer, Transmission } from './simulator.ts'
 
 /** A message in flight. Over TCP, it is everything that one event has written to a connection, or one request to a database. */
@@ -153,6 +153,15 @@ export class Steering implements EventHolder {
     })
   }
 
+  /** Gives a primary the data of this replica. The primary's connections are reset, and it is back within the step. */
+  failOver(replica: number): Promise<HeldMessage[]> {
+    return this.#takeStep({ kind: 'failover', node: replica }, () => {
+      const { roles, plan, nowMs } = this.simulator
+      const link = selectLink(roles?.[replica]?.primary ?? replica, replica, plan.nodes)
+      this.simulator.scheduleStep({ kind: 'failover', atMs: nowMs, durationMs: 1, ...plainFault, ...link })
+    })
+  }
+
   /** Moves the clock of all nodes forward. The timers that become due are late, and still wait for `advance`. */
   wait(ms: number): Promise<HeldMessage[]> {
     return this.#takeStep({ kind: 'wait', ms }, async () => {
@@ -194,6 +203,7 @@ export class Steering implements EventHolder {
       else if (step.kind === 'advance') await this.advance(step.node, step.maxTimers)
       else if (step.kind === 'wait') await this.wait(step.ms)
       else if (step.kind === 'release') await this.release()
+      else if (step.kind === 'failover') await this.failOver(step.node)
       else if ('node' in step) await this[step.kind](step.node)
       else {
         const onLink = this.#messages.filter(({ from, to }) => from === step.from && to === step.to)

@@ -1,10 +1,11 @@
 /** The option `programs` of `checkCluster`. */
 
 import { badOption } from '../../core/errors.ts'
+import { suggest } from '../../core/names.ts'
 import { countRule, functionRule, type OptionRule, type OptionRules, stringRule, validateOptions } from '../../core/options.ts'
 import { redactUrl } from '../../core/redact.ts'
 import type { Untyped } from '../disk.ts'
-import { type ClusterFaultKind, selectableFaults } from '../engine/plan.ts'
+import { type ClusterFaultKind, faultKinds } from '../engine/plan.ts'
 import type { NodeRole } from '../engine/simulator.ts'
 
 /** Environment variables. `undefined` removes an inherited one. */
@@ -12,7 +13,7 @@ export type ProgramEnvironment = Readonly<Record<string, string | number | boole
 
 /** A Node.js program, which runs on one or more nodes, or a real database. */
 export interface ClusterProgram {
-  /** The main file, relative to the test file or else to the working directory. A program without one or `server` only makes calls. */
+  /** The main file, relative to the test file or else to the working directory. A program without one that is no database only makes calls. */
   readonly entry?: string | URL
   /** The number of nodes; 1 by default. Several nodes of `orders` are named `orders-0`, `orders-1` and so on. */
   readonly count?: number
@@ -31,6 +32,8 @@ export interface ClusterProgram {
   readonly isolate?: readonly string[]
   /** A real database in place of `entry`: `'postgres'` or `'redis'` for a private server, or the URL of a running one. */
   readonly server?: string
+  /** The name of a program with `server`, of which this one is a read-only replica. It applies that database's commits, and can lag. */
+  readonly replicaOf?: string
   /** Creates the data with which every run begins, once. It is SQL, or a function that gets the URL of the scratch database. */
   readonly prepare?: string | ((url: string) => unknown)
   /** Reads the `state` that properties see of a database: a query on PostgreSQL, or a function that gets an ioredis client on Redis. */
@@ -39,14 +42,13 @@ export interface ClusterProgram {
 
 export type ClusterPrograms = Readonly<Record<string, ClusterProgram>>
 
-const faultKinds: readonly string[] = [...selectableFaults, 'skew']
-
 export const entryRule: OptionRule = {
   expected: 'a path or a file URL',
   fits: (value) => typeof value === 'string' || Object(value).protocol === 'file:',
 }
 const codeRule: OptionRule = { expected: 'SQL or a function', fits: (value) => stringRule.fits(value) || functionRule.fits(value) }
 const serverMembers: readonly string[] = ['server', 'prepare', 'observe', 'spare']
+const replicaMembers: readonly string[] = ['replicaOf', 'count', 'observe', 'spare']
 
 const rules: OptionRules<ClusterProgram> = {
   entry: entryRule,
@@ -56,10 +58,11 @@ const rules: OptionRules<ClusterProgram> = {
   args: { expected: 'a list of strings', fits: isStringList },
   spare: {
     expected: `a list of faults (${faultKinds.join(', ')})`,
-    fits: (value) => isStringList(value) && value.every((kind) => faultKinds.includes(kind)),
+    fits: (value) => isStringList(value) && value.every((kind) => faultKinds.includes(kind as ClusterFaultKind)),
   },
   isolate: { expected: 'a list of package names', fits: isStringList },
   server: stringRule,
+  replicaOf: stringRule,
   prepare: codeRule,
   observe: codeRule,
 }
@@ -84,7 +87,7 @@ export function validatePrograms(programs: ClusterPrograms, maxNodes: number): v
     if (name in []) fail(`a program cannot be named ${name}, because nodes.${name} is a member of every array; rename it`)
     if (typeof program === 'string') fail(`programs.${name} must be an object; write { entry: ${JSON.stringify(program)} }`)
     validateOptions('checkCluster', program, rules, badOption, `programs.${name}`)
-    const problem = findServerProblem(program)
+    const problem = program.replicaOf === undefined ? findServerProblem(program) : findReplicaProblem(program, programs)
     if (problem !== undefined) fail(`programs.${name}${problem}`)
     if (program.entry === undefined && (program.env ?? program.args ?? program.isolate ?? program.graceMs) !== undefined)
       fail(`programs.${name} has no entry; give the path of its main file`)
@@ -119,19 +122,39 @@ function findServerProblem(program: ClusterProgram): string | undefined {
   return typeof observe === 'string' ? ".observe must be a function, as in (redis) => redis.llen('jobs')" : undefined
 }
 
+/** Returns the end of a message that begins with the replica's name. */
+function findReplicaProblem(program: ClusterProgram, programs: ClusterPrograms): string | undefined {
+  const { replicaOf = '', observe } = program
+  const servers = Object.keys(programs).filter((name) => programs[name]?.server !== undefined && programs[name].replicaOf === undefined)
+  const [other] = Object.entries(program).find(([member, value]) => !replicaMembers.includes(member) && value !== undefined) ?? []
+  if (other !== undefined) return ` is a replica, which takes no ${other}; remove it`
+  if (!servers.includes(replicaOf))
+    return `.replicaOf must name a program with the option server, not ${JSON.stringify(redactUrl(replicaOf))}${suggest(replicaOf, servers)}`
+  const { server = '' } = programs[replicaOf] ?? {}
+  return findServerKind(server) && findServerProblem({ server, ...(observe !== undefined && { observe }) })
+}
+
 /**
  * Returns the role of each node, indexed by its ID.
  * @param listedFaults the option `faults`
  */
 export function listRoles(programs: ClusterPrograms, listedFaults: readonly ClusterFaultKind[] = []): NodeRole[] {
-  return Object.entries(programs).flatMap(([program, { entry, server, count = 1, spare = [], graceMs }]) => {
+  const owners = Object.entries(programs).flatMap(([program, { count = 1 }]) => new Array<string>(count).fill(program))
+  return Object.entries(programs).flatMap(([program, { entry, replicaOf, server = replicaOf, count = 1, spare = [], graceMs }]) => {
     const spared = [...spare]
     // Few clients of a database enable keep-alive probes, and the hang that follows would hide every other bug.
     if (server !== undefined) spared.push('stop', ...(listedFaults.includes('halfOpen') ? [] : (['halfOpen'] as const)))
     // A node without code has no state to lose, and a program that cannot survive a crash rarely survives any other restart.
     else if (entry === undefined) spared.push('crash', 'stop')
     else if (spare.includes('crash') && !listedFaults.includes('stop')) spared.push('stop')
-    const role = { program, isClient: (entry ?? server) === undefined, isServer: server !== undefined, spared, graceMs }
+    const role = {
+      program,
+      isClient: (entry ?? server) === undefined,
+      isServer: server !== undefined,
+      spared,
+      graceMs,
+      ...(replicaOf !== undefined && { primary: owners.indexOf(replicaOf) }),
+    }
     return Array.from({ length: count }, (_, index) => ({ ...role, host: count === 1 ? program : `${program}-${index}` }))
   })
 }

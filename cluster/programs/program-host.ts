@@ -13,7 +13,7 @@ import type { NodeHost, RunOutside } from '../node-host.ts'
 import type { ClusterNodeContext } from '../options.ts'
 import { trackAwaitSites } from '../sandbox/await-sites.ts'
 import { openRelay } from '../servers/open-relay.ts'
-import { ServerNode } from '../servers/server-node.ts'
+import type { ReplicaSet } from '../servers/replica-set.ts'
 import { simulateSqlite } from '../sqlite/simulated-sqlite.ts'
 import { bindBuiltinFunctions } from './builtin-functions.ts'
 import { Computations } from './computations.ts'
@@ -31,8 +31,9 @@ export class ProgramHost extends ModuleHost implements NodeHost {
   readonly #nodes: readonly ProgramNode[]
   readonly #gaps: Set<Gap> = new Set()
   readonly #programs: ClusterPrograms
-  /** The nodes that stand for databases, by the names of their programs. */
-  readonly #servers: Map<string, ServerNode> = new Map()
+  readonly #losesUnsyncedWrites: boolean
+  /** The databases, in the order in which they were opened. */
+  readonly #servers: ReplicaSet[] = []
   #simulator: ClusterSimulator | undefined
   #computations!: Computations
 
@@ -40,6 +41,7 @@ export class ProgramHost extends ModuleHost implements NodeHost {
   constructor(programs: ClusterPrograms, folders: readonly string[], losesUnsyncedWrites: boolean, faults?: readonly ClusterFaultKind[]) {
     super()
     this.#programs = programs
+    this.#losesUnsyncedWrites = losesUnsyncedWrites
     this.files = new SimulatedFiles(losesUnsyncedWrites)
     this.roles = listRoles(programs, faults)
     this.#nodes = this.roles.map(({ program, host }, id) => {
@@ -54,10 +56,11 @@ export class ProgramHost extends ModuleHost implements NodeHost {
   /** Starts and prepares the databases, and meanwhile compiles the programs. Unless this throws, `close` must follow. */
   async open(signal?: AbortSignal): Promise<void> {
     const compiled = Promise.all(this.#nodes.map(({ entry }) => entry && this.compiler.prefetch(entry)))
+    const settings = { programs: this.#programs, roles: this.roles, losesUnsyncedWrites: this.#losesUnsyncedWrites, signal }
     try {
       // Checks that take turns on several servers must claim them in one order.
       for (const [name, program] of sortBy(Object.entries(this.#programs), ([, { server = '' }]) => server))
-        if (program.server !== undefined) this.#servers.set(name, new ServerNode(await openRelay(name, program, signal)))
+        if (program.server !== undefined) this.#servers.push(await openRelay(name, settings))
     } catch (error) {
       await this.close()
       throw error
@@ -69,7 +72,7 @@ export class ProgramHost extends ModuleHost implements NodeHost {
   async close(): Promise<void> {
     const errors: unknown[] = []
     // The first relay on a server holds the turn for the later ones.
-    for (const { relay } of [...this.#servers.values()].reverse()) await relay.close().catch((error: unknown) => errors.push(error))
+    for (const { relay } of this.#servers.toReversed()) await relay.close().catch((error: unknown) => errors.push(error))
     if (errors.length > 0) throw errors[0]
   }
 
@@ -85,23 +88,21 @@ export class ProgramHost extends ModuleHost implements NodeHost {
   }
 
   async beginRun(simulator: ClusterSimulator): Promise<void> {
-    if (this.#servers.size === 0) return
+    if (this.#servers.length === 0) return
     this.#simulator = simulator
-    await Promise.all([...this.#servers.values()].map((server) => server.beginRun(simulator.plan.seed, epochMs)))
+    await Promise.all(this.#servers.map((server) => server.beginRun(simulator.plan.seed, epochMs)))
     if (simulator.log?.omitsSources === false) trackAwaitSites(simulator)
   }
 
   start(_context: ClusterNodeContext, node: Incarnation, runOutside: RunOutside, isExact: boolean): unknown {
     const settings = this.#nodes[node.id] as ProgramNode
     const exports = this.startProcess(node, settings, isExact)
-    const server = this.#servers.get(settings.program)
-    server?.start(node, runOutside)
-    return server?.view ?? exports
+    return this.#servers.map((server) => server.start(node, runOutside)).find(Boolean) ?? exports
   }
 
   finishEvent(): Promise<unknown> | undefined {
     const work = [this.#computations.finishEvent()]
-    for (const server of this.#servers.values()) work.push(server.refresh())
+    for (const server of this.#servers) work.push(server.finishEvent())
     return work.some(Boolean) ? Promise.all(work) : undefined
   }
 
@@ -110,7 +111,7 @@ export class ProgramHost extends ModuleHost implements NodeHost {
     this.files.throwIfRefused()
     const { recovery, isOver } = this.#simulator ?? {}
     if (!recovery?.isComplete || isOver) return
-    for (const { relay } of this.#servers.values()) await relay.reviewRun?.()
+    for (const { relay } of this.#servers) await relay.reviewRun?.()
   }
 
   listUnusedOptions(): string[] {
@@ -124,10 +125,10 @@ export class ProgramHost extends ModuleHost implements NodeHost {
   }
 
   listWarnings(): string[] {
-    return [...this.#servers.values()].flatMap(({ relay }) => relay.listWarnings?.() ?? [])
+    return this.#servers.flatMap(({ relay }) => relay.listWarnings?.() ?? [])
   }
 
   listGaps(): Gap[] {
-    return [...this.#gaps, ...[...this.#servers.values()].flatMap(({ relay }) => relay.clockGap ?? [])]
+    return [...this.#gaps, ...this.#servers.flatMap(({ relay }) => relay.clockGap ?? [])]
   }
 }

@@ -1,4 +1,4 @@
-/** Opens the relay that the option `server` names. */
+/** Opens the relay that the option `server` names, and gives it its nodes. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { syncBuiltinESMExports } from 'node:module'
 import { RandomStream } from '../../core/random-stream.ts'
@@ -6,25 +6,39 @@ import { registerVariable } from '../../core/redact.ts'
 import { installClocks, type VirtualClock } from '../../runtime/clocks.ts'
 import { Patches } from '../../runtime/patches.ts'
 import { installRandomness, type RandomSource } from '../../runtime/randomness.ts'
-import type { Relay, RelayOptions } from '../../servers/relay/relay.ts'
-import { epochMs } from '../engine/simulator.ts'
-import { type ClusterProgram, findServerKind } from '../programs/options.ts'
+import type { RelayOptions } from '../../servers/relay/relay.ts'
+import { epochMs, type NodeRole } from '../engine/simulator.ts'
+import { type ClusterPrograms, findServerKind } from '../programs/options.ts'
+import { ReplicaSet } from './replica-set.ts'
 
 /** Whatever `prepare` stores as due now is due when a run begins. */
 const preparedAtMs = epochMs - 1
 
+interface ClusterSettings {
+  readonly programs: ClusterPrograms
+  readonly roles: readonly NodeRole[]
+  readonly losesUnsyncedWrites: boolean
+  readonly signal: AbortSignal | undefined
+}
+
 /** @throws UserError `bad-option` if the server cannot be used, or `prepare` fails */
-export async function openRelay(name: string, { server = '', prepare, observe }: ClusterProgram, signal?: AbortSignal): Promise<Relay> {
+export async function openRelay(name: string, { programs, roles, losesUnsyncedWrites, signal }: ClusterSettings): Promise<ReplicaSet> {
+  const { server = '', prepare } = programs[name] ?? {}
   const kind = findServerKind(server)
   const url = server === kind ? undefined : server
   if (url !== undefined) registerVariable(`${name}_url`, url)
+  const primary = roles.findIndex(({ program }) => program === name)
+  const ids = [primary, ...roles.flatMap((role, id) => (role.primary === primary ? id : []))] as const
+  const [own, ...replicas] = ids.map((id) => {
+    const { program, host } = roles[id] as NodeRole
+    return { context: `checkCluster: programs.${program}`, host, observe: programs[program]?.observe }
+  })
   // `validatePrograms` has checked the types of `prepare` and `observe` for this kind.
-  const options = { context: `checkCluster: programs.${name}`, url, signal, prepare, observe, preparedAtMs, runPrepare } as RelayOptions<
-    never,
-    never
-  >
-  if (kind === 'redis') return (await import('../../servers/relay/redis/redis-relay.ts')).openRedisRelay(options)
-  return (await import('../../servers/relay/postgres/postgres-relay.ts')).openPostgresRelay(options)
+  const options = { ...own, url, signal, prepare, preparedAtMs, runPrepare, replicas, losesUnsyncedWrites } as RelayOptions<never, never>
+  const relay = await (kind === 'redis'
+    ? (await import('../../servers/relay/redis/redis-relay.ts')).openRedisRelay(options)
+    : (await import('../../servers/relay/postgres/postgres-relay.ts')).openPostgresRelay(options))
+  return new ReplicaSet(relay, ids, !losesUnsyncedWrites ? 'all' : kind === 'redis' ? 'synced' : 'replicated')
 }
 
 /** Timers and monotonic clocks stay real, since `prepare` does real I/O. */

@@ -1,6 +1,6 @@
-/** A simulated node that stands for a real database. Its connections are simulated, and a relay executes their requests. */
+/** A simulated node that stands for a real database or for a replica. Its connections are simulated, and a relay executes their requests. */
 import { createServer, type Socket } from 'node:net'
-import type { Relay, RelayReply, RelayRequest } from '../../servers/relay/relay.ts'
+import type { RelayNode, RelayReply, RelayRequest } from '../../servers/relay/relay.ts'
 import type { LoggedExchange } from '../engine/log.ts'
 import type { Incarnation } from '../engine/simulator.ts'
 import type { RunOutside } from '../node-host.ts'
@@ -9,30 +9,57 @@ import { frameConnection } from '../sandbox/tcp.ts'
 /** The idle time after which a server probes a connection, and so frees the locks of a client whose machine has died. */
 const keepAliveMs = 60_000
 
+/** The members that a node shares with the other nodes of its relay. */
+export interface ServerGroup {
+  readonly port: number
+  /** The record of each request, if the run keeps those. */
+  readonly exchanges: WeakMap<RelayRequest, LoggedExchange>
+  /** Brings the states of all nodes up to date. */
+  refresh(): Promise<void> | undefined
+  /** Sends what the relay has produced while it worked for a node. It runs as that node. */
+  publish(node: ServerNode): void
+  /** Called when a request arrives, if the run has a log. */
+  noteRequest(node: Incarnation, client: number, exchange: LoggedExchange): void
+}
+
+interface Connection {
+  readonly outbox: (RelayReply | 'end')[]
+  /** Sends what is in the outbox. */
+  flush(): void
+}
+
 export class ServerNode {
-  readonly relay: Relay
+  readonly id: number
+  readonly relay: RelayNode
   /** The node as properties see it. It outlasts a crash, as the data does. */
   readonly view: { state: unknown } = { state: undefined }
-  /** For each open connection in the order of acceptance, the function that sends what the relay has written to it. */
-  readonly #flushes: Set<() => void> = new Set()
-  #node: Incarnation | undefined
+  /** The latest life in this run. */
+  life: Incarnation | undefined
+  readonly #group: ServerGroup
+  /** The open connections, in the order of acceptance. */
+  readonly #connections: Set<Connection> = new Set()
   #runOutside!: RunOutside
 
-  constructor(relay: Relay) {
+  constructor(id: number, relay: RelayNode, group: ServerGroup) {
+    this.id = id
     this.relay = relay
+    this.#group = group
   }
 
-  /** @param dateMs the date at which the run begins */
-  async beginRun(seed: number, dateMs: number): Promise<void> {
-    this.#node = undefined
-    await this.relay.reset(seed)
-    await this.#observe(dateMs)
+  get hasReplies(): boolean {
+    for (const { outbox } of this.#connections) if (outbox.length > 0) return true
+    return false
+  }
+
+  /** The date in milliseconds, with its fraction. It is `undefined` until the node has started. */
+  get dateMs(): number | undefined {
+    return this.life && readDate(this.life)
   }
 
   start(node: Incarnation, runOutside: RunOutside): void {
-    this.#node = node
+    this.life = node
     this.#runOutside = runOutside
-    this.#flushes.clear()
+    this.#connections.clear()
     const clock = {
       get dateMs(): number {
         return readDate(node)
@@ -41,41 +68,40 @@ export class ServerNode {
         return node.simulator.holder !== undefined
       },
       startTimer: (delayMs: number, text: string, fire: () => Promise<void>) =>
-        node.startTimer(delayMs, () => this.#run(fire), undefined, text),
+        node.startTimer(delayMs, () => this.run(fire), undefined, text),
     }
-    this.#run(() => this.relay.start(clock))
-    createServer({ keepAlive: true, keepAliveInitialDelay: keepAliveMs }, (socket) => this.#accept(node, socket)).listen(this.relay.port)
+    this.run(() => this.relay.start(clock))
+    createServer({ keepAlive: true, keepAliveInitialDelay: keepAliveMs }, (socket) => this.#accept(node, socket)).listen(this.#group.port)
   }
 
-  /** Returns a promise if the passing of time alone may have changed the state. */
-  refresh(): Promise<void> | undefined {
-    const dateMs = this.#node && readDate(this.#node)
-    return dateMs !== undefined && this.relay.isObservationStale(dateMs) ? this.#observe(dateMs) : undefined
-  }
-
-  async #observe(dateMs: number): Promise<void> {
-    if (this.relay.isObservationStale(dateMs)) this.view.state = await this.relay.observe(dateMs)
-  }
-
-  #run(work: () => Promise<void>): void {
+  /** Lets the relay work within the node's current event. */
+  run(work: () => Promise<void>): void {
     this.#runOutside(
-      () => work().then(() => this.refresh()),
-      () => {
-        for (const flush of this.#flushes) flush()
-      },
+      () => work().then(() => this.#group.refresh()),
+      () => this.#group.publish(this),
     )
   }
 
+  /** Sends what the relay has written to the connections. It must run as the node. */
+  flush(): void {
+    for (const connection of this.#connections) connection.flush()
+  }
+
   #accept(node: Incarnation, socket: Socket): void {
-    const outbox: (RelayReply | 'end')[] = []
-    const exchanges = new WeakMap<RelayRequest, LoggedExchange>()
+    const { simulator } = node
+    const { exchanges } = this.#group
+    const outbox: Connection['outbox'] = []
     const session = this.relay.accept({ write: (reply) => outbox.push(reply), end: () => outbox.push('end') })
     const { client, send } = frameConnection(socket, (bytes) =>
       session.split(bytes).map((request) => {
-        const text = node.simulator.log !== null || node.simulator.watchesReplies ? request.describe() : undefined
+        const text = simulator.log !== null || simulator.watchesReplies ? request.describe() : undefined
         const exchange = text === undefined || text.isUnknown ? undefined : { request: text }
         if (exchange !== undefined) exchanges.set(request, exchange)
-        return { text: text?.shown, exchange, receive: () => this.#run(() => session.execute(request)) }
+        const receive = (): void => {
+          if (exchange !== undefined && simulator.log !== null) this.#group.noteRequest(node, client, exchange)
+          this.run(() => session.execute(request))
+        }
+        return { text: text?.shown, exchange, receive }
       }),
     )
     const flush = (): void => {
@@ -84,19 +110,20 @@ export class ServerNode {
           socket.end()
           continue
         }
-        const { log, watchesReplies } = node.simulator
+        const { log, watchesReplies } = simulator
         const text = log !== null || watchesReplies ? reply.describe() : undefined
         const exchange = reply.request && exchanges.get(reply.request)
-        if (watchesReplies && text !== undefined) node.simulator.noteReply(client, exchange?.request.code, text.isEmpty)
+        if (watchesReplies && text !== undefined) simulator.noteReply(client, exchange?.request.code, text.isEmpty)
         if (exchange !== undefined) exchange.reply = text ?? exchange.reply ?? { shown: '', isEmpty: true }
         send({ text: text?.shown, exchange, receive: (peer) => peer.push(reply.bytes) })
       }
     }
-    this.#flushes.add(flush)
+    const connection = { outbox, flush }
+    this.#connections.add(connection)
     socket.on('error', () => {})
     socket.on('close', () => {
-      this.#flushes.delete(flush)
-      this.#run(() => session.close())
+      this.#connections.delete(connection)
+      this.run(() => session.close())
     })
     socket.resume()
   }

@@ -28,8 +28,8 @@ export function describeTrials({ made, missed, recoveryMs }: TrialCoverage, all:
   const requests = new Set(all.map(({ request }) => request)).size
   const faults = new Set(all.map(({ fault }) => fault)).size
   const subject = requests === 1 ? 'The only request' : `Each of ${formatCount(requests)} requests`
-  const object =
-    faults === 1 ? `its ${all[0]?.fault}` : `each of ${faults} faults${all.length < requests * faults ? ' that can strike it' : ''}`
+  const pairs = new Set(all.map(({ request, fault }) => `${fault} ${request.key}`)).size
+  const object = faults === 1 ? `its ${all[0]?.fault}` : `each of ${faults} faults${pairs < requests * faults ? ' that can strike it' : ''}`
   const random = `${plural(randomRuns, 'random run')} passed`
   const tried = `${formatCount(made)} of ${plural(all.length, 'trial')} of a single fault at one of ${plural(requests, 'request')}`
   const left = all.length - made

@@ -15,9 +15,11 @@ export interface AnsweredRequest {
   readonly atMs: number
   /** Whether the request has found and changed nothing, as an idle poll does. */
   readonly isEmpty: boolean
+  /** See `LoggedExchange.committedMs`. */
+  readonly committedMs?: number | undefined
 }
 
-type Reply = Pick<AnsweredRequest, 'key' | 'isEmpty'>
+type Reply = Pick<AnsweredRequest, 'key' | 'isEmpty' | 'committedMs'>
 
 interface Connection {
   /** The shapes of the HTTP requests that await their responses. */
@@ -42,7 +44,7 @@ export function listAnsweredRequests(steps: readonly LoggedStep[], roles: readon
       const connection = getOrMake(connections, message.segment?.[connectionKey], () => ({ awaited: [], isHttp: false }))
       const replies = server.isServer ? readDatabaseReply(message, connection) : readProgramReplies(message, connection)
       const parties = { client: message.to, server: message.from, atMs }
-      return replies.map(({ key, isEmpty }) => ({ ...parties, key: `${client.program} ${server.program} ${key}`, isEmpty }))
+      return replies.map((reply) => ({ ...parties, ...reply, key: `${client.program} ${server.program} ${reply.key}` }))
     }),
   )
 }
@@ -55,7 +57,12 @@ function readDatabaseReply({ segment }: LoggedMessage, connection: Connection): 
   const before = /^(commit|end)\b/i.test(code) ? connection.latest : undefined
   const isEmpty = before?.isEmpty ?? exchange.reply?.isEmpty ?? true
   connection.latestExchange = exchange
-  connection.latest = { key: `${before?.key ?? isEmpty} ${findShape(code)}`, isEmpty }
+  const { committedMs } = exchange
+  connection.latest = {
+    key: `${before?.key ?? isEmpty} ${findShape(code)}${committedMs === undefined ? '' : ' commits'}`,
+    isEmpty,
+    committedMs,
+  }
   return [connection.latest]
 }
 

@@ -6,17 +6,19 @@ import { clamp, sortBy, uniqBy } from '../../core/collections.ts'
 import { RandomStream } from '../../core/random-stream.ts'
 import {
   type CallChoice,
+  type CallOrFault,
   type ClusterFaultKind,
   type ClusterPlan,
   type PlannedCall,
   type PlannedFault,
   plainFault,
+  selectLink,
 } from '../engine/plan.ts'
 import type { ClusterSimulator, NodeRole } from '../engine/simulator.ts'
 import { type AnsweredRequest, listAnsweredRequests } from './requests.ts'
 
 /** The faults that can strike a request, in the order in which they are tried. */
-export const trialFaults = ['deployment', 'lost reply', 'outage', 'crash', 'stall'] as const
+export const trialFaults = ['lag', 'failover', 'deployment', 'lost reply', 'outage', 'crash', 'stall'] as const
 export type TrialFault = (typeof trialFaults)[number]
 
 interface SurveyedRequest extends AnsweredRequest {
@@ -39,6 +41,10 @@ export interface Surveys {
 export interface Trial {
   readonly request: SurveyedRequest
   readonly fault: TrialFault
+  /** The only replica that lags, or the one that takes over. */
+  readonly replica?: number
+  /** Whether a failover ends a long lag, which outlasts a wait for the replica. Otherwise it follows the reply at once. */
+  readonly isLate?: boolean
 }
 
 /** The parts of a check from which its trials follow. */
@@ -58,8 +64,10 @@ const pauseMs = 1000
 const callCounts = { concurrent: 2, sequential: 6 } as const
 /** The longest time for which the second survey waits for periodic requests, and the events that this may take. */
 const periodic = { maxMs: 65_000, events: 2000 } as const
-/** The lengths of the faults. An outage outlasts a minute of retries, and a stall a lease of a minute. A lost reply takes one tick. */
+/** The lengths of the faults. An outage or a lag outlasts a minute of retries, and a stall a lease of a minute. A lost reply takes one tick. */
 const durationsMs: Readonly<Record<TrialFault, number>> = {
+  lag: 65_000,
+  failover: 1,
   deployment: 100,
   'lost reply': 1 / 16,
   outage: 65_000,
@@ -71,7 +79,11 @@ const durationsMs: Readonly<Record<TrialFault, number>> = {
  * the one that was struck repeats it. That takes as long as in the survey. If no property shows how long, the time outlasts a lease.
  */
 const aftermath = { minMs: 5000, maxMs: 3_600_000, unwatchedMs: 90_000 } as const
+/** The calls that follow a commit which is held back: how often each node gets each call, and the time between them. */
+const laterCalls = { rounds: 2, gapMs: 100 } as const
 const kinds: Readonly<Record<TrialFault, ClusterFaultKind>> = {
+  lag: 'lag',
+  failover: 'failover',
   deployment: 'stop',
   'lost reply': 'drop',
   outage: 'crash',
@@ -124,7 +136,8 @@ export class Trials {
    * @param crashRecoveryMs for a stall, the time that recovery has taken after a crash at the same request. That shows how long the leases
    * are which the stall must outlast.
    */
-  planTrial({ request, fault }: Trial, crashRecoveryMs = 0): ClusterPlan {
+  planTrial(trial: Trial, crashRecoveryMs = 0): ClusterPlan {
+    const { request, fault } = trial
     const { roles, latencyMs, awaitsRecovery } = this.#choices
     const { client, server, atMs, survey, skips } = request
     const { plan, recoveryMs } = this.surveys.runs[survey] as Surveys['runs'][number]
@@ -137,20 +150,58 @@ export class Trials {
       durationMs: Math.max(durationsMs[fault], Math.ceil(1.25 * (crashRecoveryMs - recoveryMs))),
       isUnannounced: true,
       aftermathMs: awaitsRecovery ? clamp(recoveryMs + pauseMs, aftermath.minMs, aftermath.maxMs) : aftermath.unwatchedMs,
-      ...(fault === 'lost reply' && { links: 'peer', offset: (client - server + roles.length) % roles.length, direction: 'out' }),
+      ...(fault === 'lost reply' && selectLink(server, client, roles.length)),
     }
-    const steps = sortBy([...plan.steps, step], (each) => each.atMs)
+    const added = isOfReplicas(fault) ? this.#planReplicaSteps(trial, step, plan) : [step]
+    const steps = sortBy([...plan.steps, ...added], (each) => each.atMs)
     return { ...plan, steps, slackLimitsMs: skips === 0 ? undefined : plan.slackLimitsMs?.slice(0, skips) }
+  }
+
+  /** Holds back a commit. Further calls then meet the replica that lacks it, or the primary that has lost it. */
+  #planReplicaSteps({ request, fault, replica, isLate }: Trial, step: PlannedFault, survey: ClusterPlan): CallOrFault[] {
+    const { roles, latencyMs, calls } = this.#choices
+    const { server, atMs, committedMs = atMs } = request
+    const link = replica === undefined ? { node: server } : selectLink(server, replica, roles.length)
+    const endMs = fault === 'lag' || isLate ? committedMs + durationsMs.lag : atMs + 2 * latencyMs
+    const lag = {
+      ...step,
+      ...link,
+      kind: 'lag',
+      atMs: committedMs,
+      durationMs: endMs - committedMs,
+      amountMs: endMs - committedMs,
+    } as const
+    const firstMs = fault === 'lag' ? atMs + laterCalls.gapMs : endMs + step.durationMs + 2 * latencyMs
+    const later = Array.from({ length: laterCalls.rounds }, (_, round) =>
+      calls.flatMap(({ name, nodes }) => [...new Set(nodes)].map((node) => ({ name, node, round }))),
+    ).flat()
+    const steps = later.map(({ name, node, round }, i): PlannedCall => {
+      // After a failover, what was lost may matter only briefly, as a lock does.
+      const callMs = firstMs + laterCalls.gapMs * (fault === 'lag' ? i : round)
+      return { kind: 'call', name, node, atMs: callMs, value: survey.steps.length + i + 1, isUnannounced: true }
+    })
+    return [lag, ...(fault === 'lag' ? [] : [{ ...step, ...link, atMs: endMs }]), ...steps]
   }
 
   #listTrials(): void {
     const { roles, faults } = this.#choices
-    const applies = ({ request: { client, server }, fault }: Trial): boolean => {
-      const targets = fault === 'lost reply' ? [client, server] : [fault === 'outage' ? server : client]
+    const applies = ({ request: { client, server }, fault, replica = server }: Trial): boolean => {
+      const targets = isOfReplicas(fault)
+        ? [server, replica]
+        : fault === 'lost reply'
+          ? [client, server]
+          : [fault === 'outage' ? server : client]
       if (fault === 'stall' && roles[client]?.isClient) return false
       return faults.includes(kinds[fault]) && targets.every((node) => !roles[node]?.spared.includes(kinds[fault]))
     }
-    this.#list = this.surveys.requests.flatMap((request) => trialFaults.map((fault) => ({ request, fault }))).filter(applies)
+    const vary = (request: SurveyedRequest, fault: TrialFault): Trial[] => {
+      if (!isOfReplicas(fault)) return [{ request, fault }]
+      const each = roles.flatMap(({ primary }, replica) => (primary === request.server ? { request, fault, replica } : []))
+      if (request.committedMs === undefined) return []
+      if (fault === 'failover') return each.flatMap((trial) => [trial, { ...trial, isLate: true }])
+      return each.length > 1 ? [{ request, fault }, ...each] : each
+    }
+    this.#list = this.surveys.requests.flatMap((request) => trialFaults.flatMap((fault) => vary(request, fault))).filter(applies)
   }
 
   #planFirstSurvey(): ClusterPlan {
@@ -175,4 +226,8 @@ export class Trials {
     )
     return { seed: new RandomStream(seed, -1, index).below(2 ** 31), nodes: roles.length, latencyMs, quietMs, steps }
   }
+}
+
+function isOfReplicas(fault: TrialFault): boolean {
+  return fault === 'lag' || fault === 'failover'
 }

@@ -1,0 +1,83 @@
+/** Describes the stale reads and the lost commits of a run, which are the likely causes of its violation. */
+import { relative } from 'node:path'
+import { sortBy, uniqBy } from '../../core/collections.ts'
+import { plural } from '../../core/text/quantities.ts'
+import { clip, visible } from '../../core/text/text.ts'
+import { type CommitLoss, formatMs, type LoggedCommit, type LoggedExchange, type StaleRead, sourceLine } from '../engine/log.ts'
+import { findShape } from '../engine/shape.ts'
+import type { ClusterSimulator } from '../engine/simulator.ts'
+
+/** The most reads, losses, commits of a loss and requests of a commit that are shown, and the most reads that are considered. */
+const limits = { reads: 2, losses: 2, commits: 5, requests: 3, candidates: 200 } as const
+const maxTextLength = 120
+/** The words that say nothing about the data that a request uses. */
+const keywords = new Set('select from where and or not null as in is on by order limit set default returning public true false'.split(' '))
+
+/** Returns lines of text, which are none if no replica has served an old state and no commit was lost. */
+export function describeReplication(simulator: ClusterSimulator): string[] {
+  const { staleReads = [], losses = [] } = simulator.log ?? {}
+  const causes = [
+    ...selectReads(staleReads).map(({ read, commit }) => ({ atMs: read.atMs, lines: describeRead(read, commit, simulator) })),
+    ...losses.slice(-limits.losses).map((loss) => ({ atMs: loss.atMs, lines: describeLoss(loss, simulator) })),
+  ]
+  return sortBy(causes, ({ atMs }) => atMs).flatMap(({ lines }) => lines.map(visible))
+}
+
+/**
+ * Returns the latest reads that share a name or value with a commit that they have missed, each with the commit that shares most. If no
+ * read does, as when a view hides the table, it returns the last one.
+ */
+function selectReads(reads: readonly StaleRead[]): { read: StaleRead; commit: LoggedCommit }[] {
+  const pairs = reads
+    .filter(({ exchange }) => exchange.reply !== undefined)
+    .slice(-limits.candidates)
+    .reverse()
+    .map((read) => {
+      const words = listWords([read.exchange])
+      const countShared = ({ exchanges }: LoggedCommit): number => [...listWords(exchanges)].filter((word) => words.has(word)).length
+      const commit = sortBy(read.lacked.slice(-limits.candidates), (one) => -countShared(one))[0] as LoggedCommit
+      return { read, commit, isRelated: countShared(commit) > 0 }
+    })
+  const related = pairs.filter(({ isRelated }) => isRelated)
+  return related.length === 0
+    ? pairs.slice(0, 1)
+    : uniqBy(related, ({ read }) => findShape(read.exchange.request.code)).slice(0, limits.reads)
+}
+
+function listWords(exchanges: readonly LoggedExchange[]): Set<string> {
+  const words = exchanges.flatMap(({ request }) => request.shown.toLowerCase().match(/\w+/g) ?? [])
+  return new Set(words.filter((word) => !keywords.has(word)))
+}
+
+function describeRead({ atMs, replica, exchange, lacked }: StaleRead, commit: LoggedCommit, simulator: ClusterSimulator): string[] {
+  const others = lacked.length > 1 ? ` and ${plural(lacked.length - 1, 'other')}` : ''
+  return [
+    `At ${formatMs(atMs)}, ${simulator.nameOf(replica)} lacked commit ${commit.position}${others}:`,
+    ...describeCommit(commit),
+    `  read by ${describeRequest(exchange)}`,
+    ...(exchange.reply?.shown ? [`  which got ${clip(exchange.reply.shown, maxTextLength)}`] : []),
+  ]
+}
+
+function describeLoss({ atMs, primary, successor, lost }: CommitLoss, simulator: ClusterSimulator): string[] {
+  const name = simulator.nameOf(primary)
+  const cause = successor === undefined ? `the crash of ${name}` : `the failover of ${name} to ${simulator.nameOf(successor)}`
+  const acknowledged = lost.filter(({ exchanges }) => exchanges.at(-1)?.reply !== undefined)
+  const shown = acknowledged.length > 0 ? acknowledged : lost
+  return [
+    `At ${formatMs(atMs)}, ${cause} lost ${plural(shown.length, `${acknowledged.length > 0 ? '' : 'un'}acknowledged commit`)}:`,
+    ...shown.slice(0, limits.commits).flatMap(describeCommit),
+    ...(shown.length > limits.commits ? [`  and ${shown.length - limits.commits} more`] : []),
+  ]
+}
+
+/** It omits the requests that only frame the transaction or read, if there are others. */
+function describeCommit({ atMs, exchanges }: LoggedCommit): string[] {
+  const telling = exchanges.filter(({ reply }) => reply?.isEmpty !== true && !reply?.shown.startsWith('SELECT'))
+  const shown = (telling.length > 0 ? telling : exchanges).slice(0, limits.requests)
+  return shown.map((exchange, i) => `  ${i === 0 ? `written at ${formatMs(atMs)} by` : 'and by'} ${describeRequest(exchange)}`)
+}
+
+function describeRequest({ request, [sourceLine]: line }: LoggedExchange): string {
+  return `${line === undefined ? '' : `${relative('', line)}: `}${clip(request.shown, maxTextLength)}`
+}
