@@ -104,6 +104,7 @@ export class Backends {
     const blockages = new Map<ServerLink, Blockage>()
     for (const [i, link] of links.entries()) {
       const blockers = [...new Set(rows[i]?.pids)].sort((a, b) => a - b)
+      for (const { snapshots } of this.#databases.copies) await snapshots.yieldTo(blockers)
       const isAsleep = blockers.some(isControl)
       const isOwn = blockers.every((pid) => isControl(pid) || this.links.some((other) => other.pid === pid))
       if (!link.isBusy || !isOwn || (blockers.length === 0 && !this.#suspended.has(link))) return undefined

@@ -48,8 +48,11 @@ export class PostgresObserver {
     return this.isStale || (this.#readsClock === true && dateMs !== this.#dateMs)
   }
 
-  /** @param nowUs the time that the query sees, which is later than that of every statement so far */
-  async read(dateMs: number, nowUs: number): Promise<unknown[]> {
+  /**
+   * @param nowUs the time that the query sees, which is later than that of every statement so far
+   * @param opening the first statements of its transaction
+   */
+  async read(dateMs: number, nowUs: number, opening: string): Promise<unknown[]> {
     const client = this.#client as Client
     // A count is more useful as a number than as node-postgres's string.
     const types = {
@@ -59,7 +62,10 @@ export class PostgresObserver {
     this.#dateMs = dateMs
     this.isStale = this.isBlocked = false
     try {
-      const results = await client.query({ text: `${formatClockSetting(nowUs, nowUs)}; ${replaceClockKeywords(this.#sql)}`, types })
+      const results = await client.query({
+        text: `${opening}; ${formatClockSetting(nowUs, nowUs)}; ${replaceClockKeywords(this.#sql)}`,
+        types,
+      })
       this.#rows = ([results].flat().at(-1) as QueryResult).rows
       this.#error = null
       this.#readsClock ??= await this.#mayReadClock(client)

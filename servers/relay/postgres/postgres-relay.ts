@@ -8,20 +8,24 @@
  * The processes of a user's server are out of reach. There, a statement that would be woken together with another is *parked*: it is
  * cancelled and undone, and runs again whenever a session that has held it up moves on. To its client, that is a delay.
  *
+ * The sessions of replicas run on the same databases, in earlier snapshots; see commit-log.ts and standby-transaction.ts.
+ *
  * The server's own timers are switched off. The relay ends sleeps, timeouts and deadlocks in virtual time.
  */
-import { isDeepStrictEqual } from 'node:util'
 import { badOption } from '../../../core/errors.ts'
 import type { Gap } from '../../../core/gaps.ts'
 import { RandomStream } from '../../../core/random-stream.ts'
-import { joinWithAnd } from '../../../core/text/quantities.ts'
-import type { Relay, RelayClient, RelayClock, RelaySession } from '../relay.ts'
+import type { Relay, RelayClient, RelayClock, RelayCommit, RelayReplica, RelaySession } from '../relay.ts'
 import { Backends, type Blockage, pollMs } from './backends.ts'
 import { ClockWatch } from './clock-watch.ts'
+import { CommitLog } from './commit-log.ts'
 import { createExchange, type ServerLink, syncMessage } from './link.ts'
+import { PostgresNode } from './postgres-node.ts'
 import { type Login, type MessageBatch, type PostgresRequest, RequestSplitter } from './requests.ts'
-import { type DatabaseCopy, type PostgresRelayOptions, ScratchDatabases } from './scratch-database.ts'
+import { type PostgresRelayOptions, ScratchDatabases } from './scratch-database.ts'
 import { PostgresSession, type SessionError, type SessionHost, type Signal } from './session.ts'
+import { analyzeStandbyStatement } from './standby-statements.ts'
+import { analyzeStatement } from './statements.ts'
 import { UndoPoint } from './undo-point.ts'
 import { formatInterruption, type StatementError, sleepLockKey } from './virtual-catalog.ts'
 import { formatSessionsSetting } from './virtual-sessions.ts'
@@ -58,10 +62,15 @@ export async function openPostgresRelay(options: PostgresRelayOptions): Promise<
 class PostgresRelay implements Relay, SessionHost {
   readonly port: number = 5432
   readonly clockWatch: ClockWatch = new ClockWatch()
-  clock!: RelayClock
+  readonly replicas: readonly RelayReplica[]
   readonly #options: PostgresRelayOptions
   readonly #databases: ScratchDatabases
   readonly #backends: Backends
+  readonly #primary: PostgresNode
+  /** The primary, and then its replicas. */
+  readonly #nodes: readonly PostgresNode[]
+  /** It is absent if nothing needs earlier positions. */
+  readonly #log: CommitLog | undefined
   /** The sessions that have not been closed, oldest first. */
   readonly #sessions: Set<PostgresSession> = new Set()
   /** The sessions that wait, in the order in which they began to. */
@@ -72,18 +81,18 @@ class PostgresRelay implements Relay, SessionHost {
   #lastPid = firstPid
   /** See `AttemptPlan.commitMs`. It is 0 in half of the runs, which saves their round trips. */
   #commitMs = 0
-  /** The date at the latest `readTime`, and its result. */
-  #time: { dateMs: number; us: number } = { dateMs: 0, us: 0 }
   /** The latest known result of `PostgresSession.finish`. */
   #snapshot = ''
   /** Whether a commit may have sent notifications that the listeners have yet to receive. */
   #mayHaveNotified = false
-  /** The result of `observe` before any node has started. */
-  #initialRows: unknown[] | undefined
 
   constructor(options: PostgresRelayOptions) {
     this.#options = options
     this.#databases = new ScratchDatabases(options)
+    this.#nodes = [options, ...options.replicas].map(({ context }, i) => new PostgresNode(i, context, this.#databases))
+    this.#primary = this.#nodes[0] as PostgresNode
+    this.#log = this.#databases.keepsLog ? new CommitLog(options, this.#databases, this.#nodes) : undefined
+    this.replicas = this.#nodes.slice(1).map((node) => this.#createReplica(node))
     this.#backends = new Backends(this.#databases, {
       isKnownToWait: (link) => [...this.#waits.keys()].some((session) => session.link === link && session.isRunning),
       hasAnnouncedSleep: (link) => [...this.#sessions].some((session) => session.link === link && session.hasAnnouncedSleep),
@@ -101,25 +110,37 @@ class PostgresRelay implements Relay, SessionHost {
   reset(seed: number): Promise<void> {
     this.#random = new RandomStream(seed)
     this.#commitMs = this.#random.chance(0.5) ? this.#random.logUniform(...slowCommitMs) : 0
-    this.#time = { dateMs: 0, us: 0 }
     this.#lastPid = firstPid
-    this.#initialRows = undefined
     const restore = async (): Promise<void> => {
       await this.#endSessions()
+      await this.#log?.reset(this.#random.chance(0.5))
       for (const copy of this.#databases.copies) await copy.reset()
+      for (const node of this.#nodes) node.reset()
       this.#noteCommit('unknown')
     }
     return this.#guard(restore())
   }
 
-  async start(clock: RelayClock): Promise<void> {
-    await this.#guard(this.#endSessions())
-    this.clock = clock
+  async start(clock: RelayClock, node: PostgresNode = this.#primary): Promise<void> {
+    node.clock = clock
+    node.isUp = true
   }
 
-  accept(client: RelayClient): RelaySession<PostgresRequest> {
-    const session = new PostgresSession(client, this, ++this.#lastPid)
-    const splitter = new RequestSplitter()
+  stop(node: PostgresNode = this.#primary): Promise<void> {
+    node.isUp = false
+    const crash = async (): Promise<void> => {
+      await this.#endSessions([...this.#sessions].filter((session) => session.node === node))
+      if (!node.isReplica) for (const copy of this.#databases.copies) await copy.emptyUnlogged()
+      this.#noteCommit('unknown')
+      await this.#review(pollMs.likely)
+      await this.#settle()
+    }
+    return this.#guard(crash())
+  }
+
+  accept(client: RelayClient, node: PostgresNode = this.#primary): RelaySession<PostgresRequest> {
+    const session = new PostgresSession(client, this, node, ++this.#lastPid)
+    const splitter = new RequestSplitter(node.isReplica ? analyzeStandbyStatement : analyzeStatement)
     const enqueue = (request: PostgresRequest | 'close'): Promise<void> => {
       if (!session.hasEnded) session.queue.push(request)
       return this.settle()
@@ -130,38 +151,33 @@ class PostgresRelay implements Relay, SessionHost {
   }
 
   isObservationStale(dateMs: number): boolean {
-    return this.#listUsedCopies().some(({ observer }) => observer?.isStaleAt(dateMs))
+    return this.#primary.isObservationStale(dateMs)
   }
 
-  /** Returns the result of the `observe` query. If the nodes use several databases, it is that of the one that they have changed. */
-  async observe(dateMs: number): Promise<unknown> {
-    const copies = this.#listUsedCopies()
-    const results: unknown[][] = []
-    for (const { observer } of copies)
-      if (observer !== undefined) results.push(await this.#guard(observer.read(dateMs, this.#peekTime(dateMs))))
-    this.#initialRows ??= results[0]
-    const changed = results.length === 1 ? results : results.filter((rows) => !isDeepStrictEqual(rows, this.#initialRows))
-    if (changed.every((rows) => isDeepStrictEqual(rows, changed[0]))) return changed[0] ?? this.#initialRows
-    const names = joinWithAnd(copies.map(({ alias }) => alias).sort())
-    throw badOption(
-      `${this.#options.context}.observe has different results in the databases ${names}; give each a server of its own in programs`,
-    )
+  observe(dateMs: number, node: PostgresNode = this.#primary): Promise<unknown> {
+    const read = async (): Promise<unknown> => {
+      for (const copy of this.#databases.usedCopies) await this.#log?.publish(copy)
+      return node.observe(dateMs)
+    }
+    return this.#guard(read())
+  }
+
+  takeCommits(): RelayCommit[] {
+    return this.#log?.takeCommits() ?? []
+  }
+
+  rewind(position: number): Promise<number> {
+    this.#noteCommit('unknown')
+    return this.#guard((this.#log as CommitLog).rewind(position))
   }
 
   async reviewRun(): Promise<void> {
-    const copies = this.#listUsedCopies()
-    if (copies.every(({ observer }) => observer?.failure)) throw copies[0]?.observer?.failure
-    await this.#guard(this.#endSessions().then(() => this.clockWatch.checkRows(copies.map(({ control }) => control))))
+    for (const node of this.#nodes) node.requireObserved()
+    await this.#guard(this.#endSessions().then(() => this.clockWatch.checkRows(this.#databases.usedCopies.map(({ control }) => control))))
   }
 
   close(): Promise<void> {
     return this.#databases.close()
-  }
-
-  readTime(): number {
-    const { dateMs } = this.clock
-    this.#time = { dateMs, us: this.#peekTime(dateMs) }
-    return this.#time.us
   }
 
   interrupt(session: PostgresSession, reason: StatementError): Promise<void> {
@@ -174,6 +190,23 @@ class PostgresRelay implements Relay, SessionHost {
 
   settle(): Promise<void> {
     return this.#guard(this.#settle())
+  }
+
+  #createReplica(node: PostgresNode): RelayReplica {
+    return {
+      get position(): number {
+        return node.position
+      },
+      start: (clock) => this.start(clock, node),
+      stop: () => this.stop(node),
+      accept: (client) => this.accept(client, node),
+      isObservationStale: (dateMs) => node.isObservationStale(dateMs),
+      observe: (dateMs) => this.observe(dateMs, node),
+      apply: (position) => {
+        this.#log?.apply(node, position)
+        return this.#guard(this.#review(pollMs.likely).then(() => this.#settle()))
+      },
+    }
   }
 
   /** Replaces any error with that of a lost server, if that is its cause. */
@@ -205,35 +238,28 @@ class PostgresRelay implements Relay, SessionHost {
     }
   }
 
-  /** Until a node has logged in, the first database stands for all. */
-  #listUsedCopies(): readonly DatabaseCopy[] {
-    const { copies } = this.#databases
-    const used = copies.length === 1 ? copies : copies.filter(({ isUsed }) => isUsed)
-    return used.length > 0 ? used : copies.slice(0, 1)
-  }
-
-  /** A date that has moved backwards is the work of a skewed clock. */
-  #peekTime(dateMs: number): number {
-    return Math.max(Math.floor(1000 * dateMs), dateMs < this.#time.dateMs ? 0 : this.#time.us + 1)
-  }
-
-  /** Lets the statements that wait read the current time when they wake. */
+  /** Lets the statements that wait read the current time and positions when they wake. */
   async #publishTime(): Promise<void> {
-    for (const copy of new Set([...this.#waits.keys()].map(({ database }) => database)))
-      await copy.control.query(`select setval('counterpoint.latest_us', ${this.readTime()})`)
+    const waiters = [...this.#waits.keys()]
+    for (const copy of new Set(waiters.map(({ database }) => database))) {
+      const nodes = this.#nodes.filter((node) => waiters.some((session) => session.node === node))
+      await copy.control.query(`select ${nodes.map((node) => `setval('counterpoint.latest_us${node.number || ''}', ${node.readTime()})`)}`)
+      await this.#log?.publish(copy)
+    }
   }
 
   /** The waiting statements are cancelled first, or the rollbacks would let them commit. */
-  async #endSessions(): Promise<void> {
-    const sessions = [...this.#sessions]
+  async #endSessions(sessions: readonly PostgresSession[] = [...this.#sessions]): Promise<void> {
     for (const session of sessions) session.abandon()
     await this.#cancel(sessions.filter(({ isRunning }) => isRunning))
     for (const session of sessions) this.#endWait(session)
     for (const session of sessions) if (session.isRunning) session.finish()
     for (const session of sessions) session.cleanLink()
     await this.#backends.awaitQuiet(pollMs.unlikely)
-    for (const { unsolicited } of this.#backends.links) unsolicited.length = 0
-    this.#sessions.clear()
+    for (const session of sessions) {
+      session.link?.unsolicited.splice(0)
+      this.#sessions.delete(session)
+    }
     this.#signals.length = 0
   }
 
@@ -279,7 +305,7 @@ class PostgresRelay implements Relay, SessionHost {
 
   async #execute(session: PostgresSession, request: PostgresRequest | 'close'): Promise<void> {
     if (request === 'close') return this.#closeSession(session)
-    if (request.kind === 'batch') return this.#executeBatch(session, request, !this.#databases.server.isPrivate)
+    if (request.kind === 'batch') return this.#executeBatch(session, request, !this.#databases.server.isPrivate && !session.node.isReplica)
     if (request.kind === 'encryption') return session.write(Buffer.from('N'))
     if (request.kind === 'login') return this.#logIn(session, request)
     session.end()
@@ -292,6 +318,7 @@ class PostgresRelay implements Relay, SessionHost {
     const role = await this.#databases.findRole(user)
     if (!role.canLogIn) return session.refuseLogin(role)
     const copy = await this.#databases.findCopy(database)
+    await this.#log?.watch(copy)
     const link = await this.#backends.takeLink(
       copy,
       [...this.#sessions].map(({ link }) => link),
@@ -322,6 +349,13 @@ class PostgresRelay implements Relay, SessionHost {
         throw this.#refuse(`sent ${statement.forbidden}, which would reach beyond the scratch database; move it to prepare`)
       this.#databases.noteStatement(statement)
     }
+    const { isReplica, clock } = session.node
+    if (isReplica && batch.spansTransactions)
+      throw this.#refuse(
+        'sent a replica one request that goes on after the end of a transaction, which is not supported; send the rest separately',
+      )
+    if (!isReplica && batch.mentions(({ takesSnapshot }) => takesSnapshot)) this.#log?.applyAwaited()
+    await this.#log?.publish(session.database)
     await this.clockWatch.checkRequest(batch, control)
     const others = [...this.#sessions].filter((other) => other !== session)
     const rivals = mayPark ? others.filter((other) => other.isRunning && this.#waits.get(other)?.isAsleep === false) : []
@@ -332,10 +366,11 @@ class PostgresRelay implements Relay, SessionHost {
     const { mentions } = this.#databases
     session.begin(batch, {
       mayUndo: undoPoint !== undefined,
-      watchesCommits: this.#options.observe !== undefined || others.some(({ isListening }) => isListening),
-      commitMs: this.clock.isSteered ? 0 : this.#commitMs,
+      watchesCommits: !isReplica && (this.#options.observe !== undefined || others.some(({ isListening }) => isListening)),
+      commitMs: isReplica || clock.isSteered ? 0 : this.#commitMs,
       mayStoreTimeout: mentions.timeouts,
-      listSessions: mentions.sessions ? () => this.#listSessions() : undefined,
+      mayBeUnlogged: mentions.unlogged,
+      listSessions: mentions.sessions ? () => this.#listSessions(session.node) : undefined,
     })
     await this.#review(others.some(({ mayHoldLocks }) => mayHoldLocks) ? pollMs.likely : pollMs.unlikely)
     const wait = this.#waits.get(session)
@@ -351,8 +386,8 @@ class PostgresRelay implements Relay, SessionHost {
     wait.parking = 'parked'
   }
 
-  #listSessions(): string {
-    const open = [...this.#sessions].flatMap((session) => (session.link === undefined || session.hasClosed ? [] : session))
+  #listSessions(node: PostgresNode): string {
+    const open = [...this.#sessions].filter((session) => session.node === node && session.link !== undefined && !session.hasClosed)
     return formatSessionsSetting(Object.fromEntries(open.map((one) => [one.link?.pid, one.describeActivity(this.#waits.has(one))])))
   }
 
@@ -365,6 +400,7 @@ class PostgresRelay implements Relay, SessionHost {
   async #review(firstPollMs: number): Promise<void> {
     const blockages = await this.#backends.awaitQuiet(firstPollMs)
     const granted: PostgresSession[] = []
+    await this.#log?.record(this.#sessions)
     for (const session of this.#sessions) {
       if (!session.isRunning) continue
       this.#signals.push(...session.takeSignals())
@@ -373,7 +409,12 @@ class PostgresRelay implements Relay, SessionHost {
       else if (blockage !== undefined) this.#updateWait(session, blockage)
       else {
         this.#endWait(session)
+        if (this.#log !== undefined && session.undoIfOutdated(this.#log.floor)) continue
         if (session.advance()) continue
+        if (this.#log?.isAwaiting(session)) {
+          this.#unparkBehind(session)
+          continue
+        }
         this.#noteCommit(session.finish())
         this.#unparkBehind(session)
       }
@@ -389,7 +430,7 @@ class PostgresRelay implements Relay, SessionHost {
   }
 
   #noteCommit(snapshot: string): void {
-    const observers = this.#databases.copies.flatMap(({ observer }) => observer ?? [])
+    const observers = this.#nodes.flatMap(({ isReplica, observers }) => observers.filter(({ isBlocked }) => isBlocked || !isReplica))
     if (snapshot === 'same' || (snapshot !== 'unknown' && snapshot === this.#snapshot && !observers.some(({ isBlocked }) => isBlocked)))
       return
     this.#snapshot = snapshot
@@ -405,8 +446,8 @@ class PostgresRelay implements Relay, SessionHost {
     earlier?.cancel()
     this.#unparkBehind(session)
     const cancel = isAsleep
-      ? this.clock.startTimer(sleepsMs.at(-1) as number, 'of pg_sleep', () => this.#guard(this.#wake(session)))
-      : this.clock.startTimer(deadlockTimeoutMs, 'of deadlock_timeout', () => this.#breakDeadlock(session))
+      ? session.node.clock.startTimer(sleepsMs.at(-1) as number, 'of pg_sleep', () => this.#guard(this.#wake(session)))
+      : session.node.clock.startTimer(deadlockTimeoutMs, 'of deadlock_timeout', () => this.#breakDeadlock(session))
     this.#waits.set(session, { ...blockage, sleeps: sleepsMs.length, cancel })
     if (earlier === undefined || earlier.isAsleep || isAsleep) session.beginWait(isAsleep ? undefined : applicationName)
     if (!isAsleep && this.#databases.server.isPrivate) this.#backends.suspend(session.link as ServerLink)

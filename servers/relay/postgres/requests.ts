@@ -14,7 +14,7 @@ import {
 import { fillParameters } from '../../wire/postgres-values.ts'
 import { WireBuffer } from '../../wire/wire-buffer.ts'
 import type { RelayRequest, ReplyText, RequestText } from '../relay.ts'
-import { analyzeStatement, type Statement } from './statements.ts'
+import type { Statement } from './statements.ts'
 
 export type PostgresRequest = RelayRequest &
   (
@@ -45,6 +45,11 @@ export class MessageBatch implements RelayRequest {
 
   mentions(test: (statement: Statement) => unknown): boolean {
     return this.executed.some(({ statement }) => test(statement))
+  }
+
+  /** Whether it goes on after the end of a transaction. */
+  get spansTransactions(): boolean {
+    return this.executed.some(({ statement: { ends } }, i) => ends === 'early' || (ends === 'last' && i < this.executed.length - 1))
   }
 
   /** Whether it may set a timeout, whose name can also be a parameter. */
@@ -84,12 +89,17 @@ const maxShownRows = 3
 const describeNothing = (): undefined => undefined
 
 export class RequestSplitter {
+  readonly #analyze: (sql: string) => Statement
   readonly #unread: WireBuffer = new WireBuffer()
   /** The prepared statements, by name. */
   readonly #statements: Map<string, Statement> = new Map()
   #unnamedParse: PostgresMessage | undefined
   #batch: MessageBatch = new MessageBatch()
   #isLoggedIn = false
+
+  constructor(analyze: (sql: string) => Statement) {
+    this.#analyze = analyze
+  }
 
   split(bytes: Buffer): PostgresRequest[] {
     const unread = this.#unread
@@ -128,7 +138,7 @@ export class RequestSplitter {
       if (second === '' && !batch.prepared.includes('')) batch.unnamedParse = this.#unnamedParse
       return message
     }
-    const statement = analyzeStatement(type === 'Q' ? first : second)
+    const statement = this.#analyze(type === 'Q' ? first : second)
     const rewritten = statement.rewritten === statement.sql ? message : replaceSql(message, statement.rewritten)
     if (type === 'Q') batch.executed.push({ statement })
     else {

@@ -8,12 +8,15 @@ import { getOrMake } from '../../../core/get-or-make.ts'
 import { redactCause } from '../../../core/redact-error.ts'
 import type { RelayOptions } from '../relay.ts'
 import { ServerLink } from './link.ts'
+import { emptyUnloggedScript } from './lost-rows.ts'
 import { PostgresObserver } from './observer.ts'
 import { PrepareProxy } from './prepare-proxy.ts'
 import { findRealTime, moveRealTimestamps } from './real-times.ts'
+import { relaySettings, watchCommitsScript, writeReplicationCatalog } from './replication-catalog.ts'
 import { quoteLiteral, rewriteCode, rewriteSql } from './rewrite.ts'
 import { restoreRowsQuery, saveRowsScript } from './saved-rows.ts'
 import { ScratchServer } from './scratch-server.ts'
+import { Snapshots } from './snapshots.ts'
 import { analyzeStatement, type Statement } from './statements.ts'
 import { rewriteStoredCode, sleepLockKey, writeVirtualCatalog } from './virtual-catalog.ts'
 
@@ -22,6 +25,8 @@ export type PostgresRelayOptions = RelayOptions<string | ((url: string) => unkno
 /** The settings that a server reports to each client. */
 const reportedSettings =
   'server_version server_encoding client_encoding DateStyle IntervalStyle TimeZone integer_datetimes standard_conforming_strings is_superuser'
+/** The settings that it also reports since version 14. */
+const newerReportedSettings = ['default_transaction_read_only', 'in_hot_standby']
 const roleCreation = /\bcreate\s+(role|user|group)\b/i
 
 /** The identity of a session. */
@@ -40,7 +45,9 @@ export class ScratchDatabases {
   /** The copies in the order of their creation. The first exists before any node has named it. */
   readonly copies: DatabaseCopy[] = []
   /** Whether any SQL so far has these properties of a `Statement`. Stored code may then have them in any request. */
-  readonly mentions = { sessions: false, timeouts: false }
+  readonly mentions = { sessions: false, timeouts: false, positions: false, unlogged: false }
+  /** Whether the relay counts commits and keeps their snapshots. */
+  readonly keepsLog: boolean
   readonly #options: PostgresRelayOptions
   readonly #template: string
   readonly #copiesByName: Map<string, DatabaseCopy> = new Map()
@@ -49,8 +56,15 @@ export class ScratchDatabases {
 
   constructor(options: PostgresRelayOptions) {
     this.#options = options
+    this.keepsLog = options.replicas.length > 0 || options.losesUnsyncedWrites
     this.server = new ScratchServer(options.context, options.url)
     this.#template = `${this.server.name}_template`
+  }
+
+  /** The copies that the nodes use in this run. Until one has logged in, the first stands for all. */
+  get usedCopies(): readonly DatabaseCopy[] {
+    const used = this.copies.length === 1 ? this.copies : this.copies.filter(({ isUsed }) => isUsed)
+    return used.length > 0 ? used : this.copies.slice(0, 1)
   }
 
   /**
@@ -63,7 +77,10 @@ export class ScratchDatabases {
     await server.createDatabase(this.#template, 'template0', false)
     const client = await server.connect(this.#template)
     await client.query(writeVirtualCatalog(this.#options.preparedAtMs, server.version))
+    const hosts = this.#options.replicas.map(({ host }) => host)
+    await client.query(writeReplicationCatalog(this.keepsLog ? hosts : undefined, server.version))
     await this.#prepare(client)
+    if (this.keepsLog) await client.query(`${relaySettings}; ${watchCommitsScript}`)
     await client.query(saveRowsScript)
     await client.query(restoreRowsQuery)
     await client.end()
@@ -101,7 +118,9 @@ export class ScratchDatabases {
     })
   }
 
-  noteStatement({ mentionsSessions, storesTimeout }: Statement): void {
+  noteStatement({ mentionsSessions, storesTimeout, mentionsPositions, mentionsUnlogged }: Statement): void {
+    this.mentions.positions ||= mentionsPositions
+    this.mentions.unlogged ||= mentionsUnlogged
     this.mentions.sessions ||= mentionsSessions
     this.mentions.timeouts ||= storesTimeout
   }
@@ -112,9 +131,13 @@ export class ScratchDatabases {
   }
 
   async #addCopy(): Promise<DatabaseCopy> {
-    const { context, observe } = this.#options
-    const observer = observe === undefined ? undefined : new PostgresObserver(context, observe, (await this.findRole('')).settings)
-    const copy = new DatabaseCopy(this.server, `${this.server.name}_${this.copies.length}`, this.#template, observer)
+    const { settings } = await this.findRole('')
+    const observers = [this.#options, ...this.#options.replicas].map(({ context, observe }) => {
+      if (observe === undefined) return undefined
+      this.mentions.positions ||= analyzeStatement(observe).mentionsPositions
+      return new PostgresObserver(context, observe, settings)
+    })
+    const copy = new DatabaseCopy(this.server, `${this.server.name}_${this.copies.length}`, this.#template, observers, this.keepsLog)
     await copy.create()
     this.copies.push(copy)
     return copy
@@ -159,12 +182,14 @@ export class ScratchDatabases {
       )
     const reported = `select name, current_setting(name) "value" from unnest(string_to_array(${quoteLiteral(reportedSettings)}, ' ')) as name`
     for (const { name, value } of (await client.query(reported)).rows) this.parameters.set(name, value)
+    for (const name of server.version >= 140_000 ? newerReportedSettings : []) this.parameters.set(name, 'off')
   }
 }
 
 /** A database of the runs, with the relay's connections to it. */
 export class DatabaseCopy {
-  readonly observer: PostgresObserver | undefined
+  /** The observer of each node that has one, by `PostgresNode.number`. */
+  readonly observers: readonly (PostgresObserver | undefined)[]
   /** The name by which the nodes know it. */
   alias = ''
   /** Whether a node has logged in to it in this run. */
@@ -173,15 +198,19 @@ export class DatabaseCopy {
   links: ServerLink[] = []
   /** The relay's own connection, which holds the locks on which sessions sleep. */
   control!: Client
+  snapshots!: Snapshots
   readonly #server: ScratchServer
   readonly #name: string
   readonly #template: string
+  readonly #keepsLog: boolean
+  #hasCrashed = false
 
-  constructor(server: ScratchServer, name: string, template: string, observer: PostgresObserver | undefined) {
+  constructor(server: ScratchServer, name: string, template: string, observers: DatabaseCopy['observers'], keepsLog: boolean) {
     this.#server = server
     this.#name = name
     this.#template = template
-    this.observer = observer
+    this.observers = observers
+    this.#keepsLog = keepsLog
   }
 
   get controlPid(): number {
@@ -190,19 +219,28 @@ export class DatabaseCopy {
 
   async create(): Promise<void> {
     await this.#server.createDatabase(this.#name, this.#template, true)
+    // The log needs the level that the nodes choose, and their default.
+    if (this.#keepsLog) await this.#server.admin.query(`alter role session_user in database ${this.#name} set synchronous_commit = on`)
     this.links = []
+    this.snapshots = new Snapshots(() => this.#server.connect(this.#name))
     this.control = await this.#server.connect(this.#name)
-    await this.observer?.connect(await this.#server.connect(this.#name))
+    await this.control.query(relaySettings)
+    for (const observer of this.observers) await observer?.connect(await this.#server.connect(this.#name))
   }
 
   /** Restores the data of the template. No session may hold a lock. */
   async reset(): Promise<void> {
-    const wasUsed = this.isUsed
-    this.isUsed = false
+    const wasUsed = this.isUsed || this.#hasCrashed
+    this.isUsed = this.#hasCrashed = false
     if (!wasUsed || (await this.control.query(restoreRowsQuery)).rows[0].restored) return
     this.#server.disconnect(this.#name)
     await this.#server.admin.query(`drop database ${this.#name}`)
     await this.create()
+  }
+
+  async emptyUnlogged(): Promise<void> {
+    this.#hasCrashed = true
+    await this.control.query(emptyUnloggedScript)
   }
 
   /** @param onProgress see `ServerLink` */

@@ -1,14 +1,16 @@
 /** One connection of a node to PostgreSQL: its queue of requests, the state of its protocol, and its timers. */
 
 import { decodeResults, encodeMessage, joinMessages, type PostgresMessage } from '../../wire/postgres-messages.ts'
-import type { RelayClient, RelayClock } from '../relay.ts'
+import type { RelayClient } from '../relay.ts'
 import type { ClockWatch } from './clock-watch.ts'
 import { createExchange, createFlushedExchange, createQuery, type Exchange, type ServerLink, syncMessage } from './link.ts'
+import type { PostgresNode } from './postgres-node.ts'
 import { describeNotification, describeReply, type MessageBatch, type PostgresRequest } from './requests.ts'
 import type { TimeoutName } from './rewrite.ts'
 import type { DatabaseCopy, LoginRole } from './scratch-database.ts'
 import { SessionSettings } from './session-settings.ts'
 import { SlowCommit } from './slow-commit.ts'
+import { StandbyTransaction } from './standby-transaction.ts'
 import { parseDuration, type Statement } from './statements.ts'
 import { transactionQuery } from './undo-point.ts'
 import { caughtNotice, formatClockSetting, formatTime, type StatementError, sleepNotice, statementErrors } from './virtual-catalog.ts'
@@ -31,10 +33,7 @@ export interface Signal {
 
 /** The parts of the relay that its sessions use. */
 export interface SessionHost {
-  readonly clock: RelayClock
   readonly clockWatch: ClockWatch
-  /** Returns the date in microseconds. It differs in each call, as it does for the statements of a real server. */
-  readTime(): number
   /** Makes the statement of a session fail, and resolves once the server is quiet. */
   interrupt(session: PostgresSession, reason: StatementError): Promise<void>
   /** Resolves once the server is quiet after a session has sent something by itself. */
@@ -57,6 +56,7 @@ interface AttemptPlan {
   readonly commitMs: number
   /** Whether stored code may set a timeout. */
   readonly mayStoreTimeout: boolean
+  readonly mayBeUnlogged: boolean
   /** Returns the statement that tells the server of all sessions. It is absent if nothing reads them. */
   readonly listSessions: (() => string) | undefined
 }
@@ -77,7 +77,10 @@ interface Attempt {
   readonly commit: SlowCommit | undefined
   /** The error that the batch must report in place of its cancellation. */
   interruption?: StatementError
-  takenSignals: number
+  /** For each beginning, the number of notices that `takeNotices` has returned. */
+  readonly takenNotices: Map<string, number>
+  /** Whether `StandbyTransaction.follow` has been called. */
+  isNoted?: boolean
   /** Whether the exchanges of `SessionSettings.followBatch` have been sent. */
   isFollowed: boolean
 }
@@ -88,12 +91,15 @@ const columnsOf = new WeakMap<Statement, PostgresMessage>()
 export class PostgresSession {
   /** The process ID that the nodes see. */
   readonly pid: number
+  readonly node: PostgresNode
   /** The requests that have arrived and not begun. */
   readonly queue: (PostgresRequest | 'close')[] = []
   /** The real connection, from the login until the session is closed. */
   link: ServerLink | undefined
   /** It is set by the login. */
   database!: DatabaseCopy
+  /** The batches of the open transaction, or of the latest. */
+  transactionBatches: MessageBatch[] = []
   isListening = false
   /** Whether `cleanLink` has been called. */
   hasClosed = false
@@ -108,6 +114,7 @@ export class PostgresSession {
   /** The times of the login, the latest transaction and statement, and the latest start or end of one. */
   readonly #timesUs = { login: 0, transaction: 0, statement: 0, change: 0 }
   #settings!: SessionSettings
+  #standby: StandbyTransaction | undefined
   #role = ''
   #latestSql = ''
   #attempt: Attempt | undefined
@@ -116,7 +123,8 @@ export class PostgresSession {
   #usesAdvisoryLocks = false
   #hasEnded = false
 
-  constructor(client: RelayClient, host: SessionHost, pid: number) {
+  constructor(client: RelayClient, host: SessionHost, node: PostgresNode, pid: number) {
+    this.node = node
     this.#client = client
     this.#host = host
     this.pid = pid
@@ -163,10 +171,15 @@ export class PostgresSession {
 
   /** Returns the signals that the running statement has sent since the last call. */
   takeSignals(): Signal[] {
-    const attempt = this.#attempt as Attempt
-    const texts = this.#listNotices(signalNotice).slice(attempt.takenSignals)
-    attempt.takenSignals += texts.length
-    return texts.map((text) => ({ action: text.split(' ')[0] as string, pid: Number(text.split(' ')[1]) }))
+    return this.takeNotices(signalNotice).map((text) => ({ action: text.split(' ')[0] as string, pid: Number(text.split(' ')[1]) }))
+  }
+
+  /** Returns the rest of each notice that begins with a text, and that the running statement has sent since the last call. */
+  takeNotices(start: string): string[] {
+    const texts = this.#listNotices(start)
+    const taken = this.#attempt?.takenNotices.get(start)
+    this.#attempt?.takenNotices.set(start, texts.length)
+    return texts.slice(taken)
   }
 
   /** Prepares for the cancellation of the running statement. Returns a function that tells whether a handler has got the error. */
@@ -218,8 +231,9 @@ export class PostgresSession {
     Object.assign(this, { link, database })
     link.sessionPid = this.pid
     this.#role = role.name
+    this.#standby = this.node.isReplica ? new StandbyTransaction(this.node, link, database) : undefined
     this.#settings = new SessionSettings(role, isOwner)
-    this.#timesUs.login = this.#timesUs.change = Math.floor(1000 * this.#host.clock.dateMs)
+    this.#timesUs.login = this.#timesUs.change = Math.floor(1000 * this.node.clock.dateMs)
     const query = this.#settings.createLogin(seed)
     // A login that cannot fail saves its round trip.
     if (this.#settings.isPlain) this.#prelude.push(query)
@@ -229,7 +243,9 @@ export class PostgresSession {
       if (error !== undefined) return this.end(error)
       const key = Buffer.alloc(8)
       key.writeUInt32BE(this.pid)
-      const reported = [...parameters].map(([name, value]) => encodeMessage('S', `${name}\0${value}\0`))
+      const reported = [...parameters].map(([name, value]) =>
+        encodeMessage('S', `${name}\0${name === 'in_hot_standby' && this.node.isReplica ? 'on' : value}\0`),
+      )
       const changed = query.reply.filter(({ type }) => type === 'S')
       this.write(
         joinMessages([encodeMessage('R', Buffer.alloc(4)), ...reported, ...changed, encodeMessage('K', key), encodeMessage('Z', 'I')]),
@@ -258,6 +274,8 @@ export class PostgresSession {
     const watch = plan.watchesCommits && isWhole && endsIdle ? createQuery('select txid_current_snapshot()') : undefined
     const numbering = isUndoable && !hasSavepoint && !commit?.isImplicit ? createQuery(transactionQuery) : undefined
     const exchange = commit?.exchange ?? (hasOwnSync ? createExchange(...messages, syncMessage) : createClientExchange(messages))
+    if (this.isIdle) this.transactionBatches = []
+    if (this.transactionBatches.at(-1) !== batch) this.transactionBatches.push(batch)
     this.#attempt = {
       batch,
       plan,
@@ -268,14 +286,16 @@ export class PostgresSession {
       watch,
       numbering,
       commit,
-      takenSignals: 0,
+      takenNotices: new Map(),
       isFollowed: false,
     }
     this.#latestSql = executed.at(-1)?.statement.sql ?? this.#latestSql
     const exchanges = this.#prelude
+    const [before = [], after = []] = this.#standby?.surround(batch, isReady, plan.mayBeUnlogged) ?? []
+    exchanges.push(...before)
     if (runsStatement) {
       const times = this.#timesUs
-      times.statement = times.change = this.#host.readTime()
+      times.statement = times.change = this.node.readTime()
       if (status === 'I') times.transaction = times.statement
       const opening = hasSavepoint ? 'savepoint counterpoint' : commit?.isImplicit ? 'begin' : undefined
       const settings = [formatClockSetting(times.transaction, times.statement, this.pid), plan.listSessions?.(), opening]
@@ -286,7 +306,7 @@ export class PostgresSession {
     // A Flush gets no reply if it has nothing to flush, and a failed batch skips everything but a Sync.
     const isSilent = isFlushed && !hasOwnSync && (this.#phase === 'failed' || messages.length === 1)
     const last = commit === undefined ? watch : commit.probe
-    if (!isSilent) link.send([...exchanges.splice(0), exchange, ...(last ? [last] : [])])
+    if (!isSilent) link.send([...exchanges.splice(0), exchange, ...(last ? [last] : []), ...after])
     this.endedSleeps = 0
     this.isListening ||= batch.mentions(({ mentionsListen }) => mentionsListen)
     this.#usesAdvisoryLocks ||= mentionsAdvisoryLock
@@ -299,6 +319,9 @@ export class PostgresSession {
     const attempt = this.#attempt as Attempt
     if (link.isLost || attempt.isFollowed) return false
     if (this.#advanceCommit(link, attempt)) return true
+    if (!attempt.isNoted) this.#standby?.follow(attempt.batch, attempt.exchange.reply, this.sleepsMs.length > 0)
+    attempt.isNoted = true
+    if (link.isBusy) return true
     attempt.isFollowed = true
     const isReady = (attempt.commit?.ending ?? attempt.exchange).reply.at(-1)?.type === 'Z'
     const exchanges = isReady ? this.#settings.followBatch(attempt.batch, link.status, attempt.plan.mayStoreTimeout) : []
@@ -316,6 +339,14 @@ export class PostgresSession {
     this.#stopTimeouts('lock_timeout')
     if (applicationName === undefined) return
     this.#startTimeout('lock_timeout', applicationName === this.#settings.applicationName ? undefined : parseDuration(applicationName))
+  }
+
+  /** Undoes the batch of a replica that has ended, and returns true, if its snapshot has become invalid meanwhile. */
+  undoIfOutdated(floor: number): boolean {
+    const { batch, isNoted } = this.#attempt as Attempt
+    if (isNoted || this.#hasEnded || this.sleepsMs.length > 0 || !this.#standby?.abandonIfOutdated(batch, floor)) return false
+    this.undo()
+    return true
   }
 
   /** Reverts the running batch, which has been cancelled, and puts it back at the head of the queue. */
@@ -337,8 +368,8 @@ export class PostgresSession {
     const { batch, exchange, hasSavepoint, hasOwnSync, watch, commit, interruption } = this.#attempt as Attempt
     this.#attempt = undefined
     this.#settings.update()
-    this.#timesUs.change = Math.max(this.#timesUs.change, Math.floor(1000 * this.#host.clock.dateMs))
-    const reply = commit?.completeReply() ?? exchange.reply
+    this.#timesUs.change = Math.max(this.#timesUs.change, Math.floor(1000 * this.node.clock.dateMs))
+    const reply = commit?.completeReply() ?? this.#standby?.completeReply(exchange.reply) ?? exchange.reply
     const messages = reply
       .filter((message) => !isOwnNotice(message) && !(hasOwnSync && message.type === 'Z'))
       .map((message) => (interruption === undefined ? message : replaceCancellation(message, interruption)))
@@ -352,6 +383,7 @@ export class PostgresSession {
     if (this.isIdle) this.#stopTimeouts('transaction_timeout')
     else this.#startTimeout('transaction_timeout')
     if (this.#phase === 'ready') this.#startTimeout(this.isIdle ? 'idle_session_timeout' : 'idle_in_transaction_session_timeout')
+    if (this.node.isReplica) return 'same'
     if (watch !== undefined) return watch.reply.find(({ type }) => type === 'D')?.bytes.toString('latin1') ?? 'unknown'
     const hasCommitTag = messages.some(({ type, bytes }) => type === 'C' && bytes.includes('COMMIT'))
     return last === 'Z' && !hasOwnSync && (link.status === 'I' || hasCommitTag) ? 'unknown' : 'same'
@@ -402,7 +434,7 @@ export class PostgresSession {
     }
     if (!commit.hasWritten) end()
     else if (!commit.isHeld)
-      this.#host.clock.startTimer(plan.commitMs, 'of a commit', () => {
+      this.node.clock.startTimer(plan.commitMs, 'of a commit', () => {
         end()
         return this.#host.settle()
       })
@@ -433,7 +465,7 @@ export class PostgresSession {
     if (ms === 0 || this.#hasEnded || this.#timers.has(name)) return
     const fire = (): Promise<void> =>
       name === 'statement_timeout' || name === 'lock_timeout' ? this.#host.interrupt(this, name) : this.#host.terminate(this, name)
-    this.#timers.set(name, this.#host.clock.startTimer(ms, `of ${name}`, fire))
+    this.#timers.set(name, this.node.clock.startTimer(ms, `of ${name}`, fire))
   }
 
   #stopTimeouts(...names: TimeoutName[]): void {

@@ -32,6 +32,17 @@ export interface Statement {
   /** Whether it may take or release an advisory lock of the session, which no rollback reverts. */
   readonly mentionsAdvisoryLock: boolean
   readonly mentionsListen: boolean
+  /** Whether it names something that shows a position in the log; see replication-catalog.ts. */
+  readonly mentionsPositions: boolean
+  readonly mentionsUnlogged: boolean
+  /** The first word of the last level of isolation that it gives its transaction, in lower case. */
+  readonly isolation: string | undefined
+  /** Whether it has a command that fixes the snapshot of a transaction. */
+  readonly takesSnapshot: boolean
+  /** Whether it may create or remove a cursor, a prepared statement or an advisory lock. */
+  readonly holdsResource: boolean
+  /** Whether it ends a transaction. It is `early` if it goes on in another. */
+  readonly ends: 'early' | 'last' | undefined
 }
 
 /** A `GRANT` or `REVOKE` without `ON` changes the members of a role. */
@@ -44,6 +55,11 @@ const timeoutValues = new RegExp(
   'gi',
 )
 const stateVerbs = /^(?:begin|start|commit|end|rollback|abort|savepoint|release|copy)$/
+const snapshotlessVerbs = /^(?:begin|start|commit|end|rollback|abort|savepoint|release|set|reset|show|lock|discard)$/
+const isolationLevels =
+  /(?:^|;)\s*(?:begin|start|set\s+(?:local\s+)?transaction)[^;]*?isolation(?:\s+level|\s*=|\s+to)\s*'?(read|repeatable|serializable)/gi
+const transactionEnd =
+  /(?:^|;)\s*(?:commit|end|abort|rollback)(?:\s+(?:work|transaction))?\s*(?:(and\s+chain)|(?:and\s+no\s+chain\s*)?(?:$|;[\s;]*(\S)?))/i
 
 /** Workers repeat a few statements. The limit is for those that write their values into the text. */
 const cache = new Map<string, Statement>()
@@ -66,7 +82,8 @@ export function analyzeStatement(sql: string): Statement {
   const isTransaction = /^(?:begin|start)$/.test(verbs[0] ?? '') && !verbs.slice(1, -1).some((verb) => stateVerbs.test(verb))
   const [, reset, defaulted, discard] =
     /(?:^|;)\s*(?:reset\s+([\w.\s]*\w)|set\s+([\w.\s]*?\w)(?:\s*=|\s+to)?\s*\bdefault|(discard\s+all))[\s;]*$/i.exec(code) ?? []
-  const statement = {
+  const end = transactionEnd.exec(code)
+  const statement: Statement = {
     sql,
     rewritten,
     forbidden: pieces.flatMap((piece) => forbiddenCommands.exec(piece)?.[1]?.toUpperCase().replace(/\s+/g, ' ') ?? [])[0],
@@ -85,6 +102,12 @@ export function analyzeStatement(sql: string): Statement {
     mentionsSessions: /pg_(stat_activity|locks|blocking_pids|terminate_backend|cancel_backend)/i.test(sql),
     mentionsAdvisoryLock: /advisory_(un)?lock/i.test(sql),
     mentionsListen: /\blisten\b/i.test(sql),
+    mentionsPositions: /pg_(current_wal|last_wal|last_xact|stat_replication)/i.test(sql),
+    mentionsUnlogged: /\bunlogged\b/i.test(sql),
+    isolation: [...sql.replace(/--.*|\/\*.*?\*\//g, ' ').matchAll(isolationLevels)].at(-1)?.[1]?.toLowerCase(),
+    takesSnapshot: verbs.some((verb) => !snapshotlessVerbs.test(verb)),
+    holdsResource: /advisory_/i.test(sql) || verbs.some((verb) => /^(?:declare|fetch|prepare|deallocate)$/.test(verb)),
+    ends: end === null ? undefined : (end[1] ?? end[2]) === undefined ? 'last' : 'early',
   }
   cache.set(sql, statement)
   return statement

@@ -51,7 +51,11 @@ const listingViews = [
 const rename = (signature: string): string => `alter function pg_catalog.${signature} rename to real_${signature.split('(')[0]};`
 const define = (signature: string, returns: string, body: string): string =>
   `create or replace function pg_catalog.${signature} returns ${returns} language sql as $f$ select ${body} $f$;`
-const replace = (signature: string, returns: string, body: string): string => rename(signature) + define(signature, returns, body)
+
+/** Returns the statements that give a function of the server the prefix `real_`, and define another in its place. */
+export function replace(signature: string, returns: string, body: string): string {
+  return rename(signature) + define(signature, returns, body)
+}
 
 /** Returns the statements that replace the clock's functions. The arguments are expressions for the three times that these return. */
 function writeClockFunctions(transactionTime: string, statementTime: string, presentTime: string): string {
@@ -90,7 +94,7 @@ export function writeVirtualCatalog(preparedAtMs: number, serverVersion: number)
     grant usage on schema counterpoint to public;
     create sequence counterpoint.draws;
     create sequence counterpoint.schema_changes;
-    -- The time in microseconds, for a statement that has waited. The setting of its session cannot change meanwhile.
+    -- The time in microseconds, for a statement that has waited. The setting of its session cannot change meanwhile. Each replica has its own.
     create sequence counterpoint.latest_us;
     create sequence counterpoint.interruption;
     grant all on all sequences in schema counterpoint to public;
@@ -113,7 +117,7 @@ export function writeVirtualCatalog(preparedAtMs: number, serverVersion: number)
       return coalesce(nullif(real_current_setting('counterpoint.inner_start', true), ''), real_set_config('counterpoint.inner_start', to_json(clock_timestamp()) #>> '{}', true));
     end $f$;
     ${replace('pg_postmaster_start_time()', 'timestamptz stable', `timestamptz '${formatTime(1000 * preparedAtMs)}'`)}
-    ${writeClockFunctions(`(case when real_now() > real_statement_timestamp() then counterpoint.read_inner_start() else ${readTime(1)} end)`, readTime(2), `greatest(${readTime(2)}, 'epoch'::timestamptz + pg_sequence_last_value('counterpoint.latest_us') * interval '1 us')`)}
+    ${writeClockFunctions(`(case when real_now() > real_statement_timestamp() then counterpoint.read_inner_start() else ${readTime(1)} end)`, readTime(2), `greatest(${readTime(2)}, 'epoch'::timestamptz + pg_sequence_last_value(concat('counterpoint.latest_us', real_current_setting('counterpoint.replica', true))) * interval '1 us')`)}
     ${replace('random()', 'float8', `case when ${setting} is null then ('x' || left(md5(nextval('counterpoint.draws')::text), 13))::bit(52)::int8 / 2 ^ 52 else real_random() end`)}
     ${(serverVersion >= 130_000 ? replace : define)('gen_random_uuid()', 'uuid', randomUuid)}
     ${serverVersion < 180_000 ? '' : replace('uuidv4()', 'uuid', 'gen_random_uuid()')}
