@@ -74,6 +74,8 @@ export interface NodeHost {
   /** Prepares a run, before any of its nodes starts. */
   beginRun?(simulator: ClusterSimulator): Promise<void>
   endRun?(): Promise<void>
+  /** Called before a search concludes without a violation. It may add to `listWarnings`. */
+  reviewCheck?(): Promise<void>
   close?(): Promise<void>
 }
 

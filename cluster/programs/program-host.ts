@@ -114,6 +114,10 @@ export class ProgramHost extends ModuleHost implements NodeHost {
     for (const { relay } of this.#servers) await relay.reviewRun?.()
   }
 
+  async reviewCheck(): Promise<void> {
+    for (const { relay } of this.#servers) await relay.reviewCheck?.()
+  }
+
   listUnusedOptions(): string[] {
     const loaded = this.compiler.listPackages()
     const warnings = this.#nodes.flatMap(({ program, isolate }) =>
