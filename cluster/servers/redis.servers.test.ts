@@ -412,7 +412,7 @@ for (const product of Object.keys(redisProducts))
     })
 
     it.each([
-      ...['swapdb 0 1', 'move a 1', 'shutdown nosave', 'monitor', 'wait 1 0', 'wait 0 x'].map((line) => [
+      ...['swapdb 0 1', 'move a 1', 'shutdown nosave', 'monitor', 'replicaof no one'].map((line) => [
         line,
         line.replace(/ .*/, '').toUpperCase(),
       ]),

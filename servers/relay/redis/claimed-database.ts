@@ -15,21 +15,24 @@ import { parseRedisUrl } from '../../redis/redis-url.ts'
 import { ServerSandbox } from '../../server-sandbox.ts'
 import { decodeMessage, encodeValue } from '../../wire/resp.ts'
 import { createLossError, type RelayOptions } from '../relay.ts'
-import { claimScript, releaseScript, reserveScript, restoreScript, saveScript, surplusScript, unownedKeyScript } from './ledger.ts'
+import {
+  claimScript,
+  type LedgerDetail,
+  releaseScript,
+  reserveScript,
+  restoreScript,
+  rewindScript,
+  saveScript,
+  sealScript,
+  surplusScript,
+  unownedKeyScript,
+  type Writes,
+} from './ledger.ts'
 import { RedisLink } from './link.ts'
+import { ok, type Plan, toText } from './plan.ts'
 import { script as releaseProgram } from './release-database.embedded.ts'
 import type { ReleaseRequest } from './release-database.program.ts'
-
-export interface CommandFacts {
-  /** The number of words, or its minimum negated. */
-  readonly arity: number
-  /** What the command does to the keys that it names. One without keys may reach beyond the database. */
-  readonly access: 'read' | 'write' | 'none'
-  /** Whether its first argument is its only key. */
-  readonly hasOneKey: boolean
-  /** The arity of each subcommand, by a name such as `client|id`. */
-  readonly subcommands: ReadonlyMap<string, number>
-}
+import { type CommandFacts, createWrapper, nameStampsKey } from './virtual-script.ts'
 
 /** An entry of the reply to COMMAND. */
 type CommandEntry = [name: Buffer, arity: number, flags: Buffer[], firstKey: number, lastKey: number, ...rest: unknown[]]
@@ -42,7 +45,14 @@ const localOwners: Set<string> = new Set()
 
 export class ClaimedDatabase {
   readonly owner: string = `counterpoint:${randomBytes(8).toString('hex')}`
+  readonly stampsKey: string = nameStampsKey(this.owner)
+  /** Whether a replica or a crash may lack writes. */
+  readonly hasCommits: boolean
   readonly commands: Map<string, CommandFacts> = new Map()
+  /** The commands and subcommands that a replica rejects. */
+  readonly writeCommands: Set<string> = new Set()
+  /** The number of the database that the nodes have used in this run. */
+  selected: string | undefined
   /** The lines of INFO that name the product and its version. */
   versionLines = ''
   /** The connection for every command but those of a session that watches keys. */
@@ -53,11 +63,17 @@ export class ClaimedDatabase {
   /** The steps of `close`, last first. */
   readonly #cleanups: (() => unknown)[] = []
   #address!: RedisAddress
-  /** The keys that `reserve` has entered in the ledger during this run. */
+  readonly #detail: LedgerDetail
+  #wrap!: (source: string) => string
+  /** For each script, the digest of its wrapped form on the server, or the error with which that does not compile. */
+  readonly #compiled: Map<string, string | Buffer> = new Map()
+  /** The keys that have been reserved during this run, if the ledger has only names. */
   readonly #reserved: Set<string> = new Set()
 
   constructor(options: RelayOptions<unknown, unknown>) {
     this.#options = options
+    this.hasCommits = options.replicas.length > 0 || options.losesUnsyncedWrites
+    this.#detail = options.url !== undefined ? 'owners' : this.hasCommits ? 'changes' : 'names'
   }
 
   /**
@@ -81,7 +97,10 @@ export class ClaimedDatabase {
       const access = hasKeys && writes ? 'write' : hasKeys && has('readonly') ? 'read' : 'none'
       const subcommands = new Map((rest[4] as CommandEntry[]).map(([one, count]) => [String(one), count]))
       this.commands.set(name, { arity, access, subcommands, hasOneKey: firstKey === 1 && lastKey === 1 && !has('movablekeys') })
+      for (const [one, , ownFlags] of [[name, arity, flags] as const, ...(rest[4] as CommandEntry[])])
+        if (ownFlags.map(String).includes('write')) this.writeCommands.add(String(one))
     }
+    this.#wrap = createWrapper(this.owner, this.#detail, this.commands)
     await this.#claim()
     if (url !== undefined) this.#releaseLater(url)
   }
@@ -98,25 +117,65 @@ export class ClaimedDatabase {
     return link
   }
 
-  /** Loads a script, and returns its digest, or the server's error if it does not compile. */
-  async load(source: string): Promise<string | Buffer> {
-    const reply = await this.link.send([encodeValue(['script', 'load', source])])
-    return decodeMessage(reply) instanceof Error ? reply : digestScript(source)
+  /** Loads the wrapped form of a script, and returns its digest, or the server's error if the script does not compile. */
+  async compile(source: string): Promise<string | Buffer> {
+    if (!this.#compiled.has(source)) {
+      const wrapped = await this.#load(this.#wrap(source))
+      // The error of the script itself has the right line and token.
+      const own = typeof wrapped === 'string' ? wrapped : await this.#load(source)
+      this.#compiled.set(source, typeof own === 'string' ? wrapped : own)
+    }
+    return this.#compiled.get(source) as string | Buffer
+  }
+
+  /** Returns the keys of a command. The server finds none in one that it is going to reject. */
+  async listKeys(name: string, args: readonly string[]): Promise<string[]> {
+    if (this.commands.get(name)?.hasOneKey) return args.slice(0, 1)
+    const keys = decodeMessage(await this.link.send([encodeValue(['command', 'getkeys', name, ...args])]))
+    return Array.isArray(keys) ? keys.map(toText) : []
+  }
+
+  /** Returns what must precede the writing of keys in its transaction. */
+  planReservation(written: readonly string[]): Plan[] {
+    const keys = written.filter((key) => !this.#reserved.has(key))
+    const remember = (): void => {
+      if (this.#detail === 'names') for (const key of keys) this.#reserved.add(key)
+    }
+    return keys.length === 0 ? [] : [this.planScript(reserveScript, keys, remember)]
+  }
+
+  /** Returns what must end a transaction that may write. It throws a `UserError` if one of the keys is unowned. */
+  planSeal(needsImages: boolean, use: (writes: Writes) => void): Plan[] {
+    if (!needsImages && this.#detail !== 'owners') return []
+    const finish = (reply: unknown): void => {
+      const [, , unownedKey] = reply as Writes
+      if (unownedKey !== undefined) throw this.createConflictError(unownedKey)
+      use(reply as Writes)
+    }
+    return [this.planScript(sealScript, needsImages ? ['images'] : [], finish)]
+  }
+
+  /** Plans a script that begins with `ledgerHeader`. It is sent whole, since a flushed script would leave half a transaction. */
+  planScript(script: string, args: readonly string[], use?: (reply: unknown) => void): Plan {
+    const finish = (bytes: Buffer): Buffer => {
+      const reply = this.#decode(bytes)
+      use?.(reply)
+      return ok
+    }
+    return { request: encodeValue(['eval', script, '0', this.owner, this.#detail, ...args]), finish }
   }
 
   /**
-   * Enters the keys of a command that writes in the ledger.
+   * Gives keys their earlier images.
    * @throws UserError `bad-option` if one is unowned
    */
-  async reserve(name: string, args: readonly string[]): Promise<void> {
-    const named = this.commands.get(name)?.hasOneKey
-      ? args.slice(0, 1)
-      : decodeMessage(await this.link.send([encodeValue(['command', 'getkeys', name, ...args])]))
-    // The server finds no keys in a command that it is going to reject.
-    const keys = (Array.isArray(named) ? named : []).map((key) => key.toString('latin1')).filter((key) => !this.#reserved.has(key))
-    const unowned = keys.length === 0 ? null : await this.#evaluate(reserveScript, keys)
+  async rewind(images: ReadonlyMap<string, string>): Promise<void> {
+    const unowned = await this.#evaluate(rewindScript, [...images].flat())
     if (unowned !== null) throw this.createConflictError(unowned as Buffer)
-    for (const key of keys) this.#reserved.add(key)
+  }
+
+  createFlushError(): Error {
+    return this.#fail(`another client has flushed the scripts; ${privateRemedy}`)
   }
 
   createConflictError(key: Buffer): Error {
@@ -130,16 +189,18 @@ export class ClaimedDatabase {
 
   async restore(): Promise<void> {
     this.#reserved.clear()
-    await Promise.all([this.#evaluate(restoreScript), this.review()])
+    this.selected = undefined
+    await Promise.all([this.#evaluate(restoreScript), this.review('changed')])
   }
 
   /**
    * Looks for the effects of other clients, and sets `unownedKey`.
+   * @param scope the keys whose contents are compared
    * @throws UserError `bad-option` if they have deleted keys of the check
    */
-  async review(): Promise<void> {
+  async review(scope: 'changed' | 'all'): Promise<void> {
     if (this.#options.url === undefined) return
-    const surplus = (await this.#evaluate(surplusScript)) as number | null
+    const surplus = (await this.#evaluate(surplusScript, scope === 'all' ? [scope] : [])) as number | null
     if (surplus === null || surplus < 0) throw this.#failShared('another client has deleted keys during the check')
     if (surplus > 0) this.unownedKey ??= formatArgument(((await this.#evaluate(unownedKeyScript)) as Buffer | null) ?? '')
   }
@@ -187,12 +248,21 @@ export class ClaimedDatabase {
     )
   }
 
+  async #load(source: string): Promise<string | Buffer> {
+    const reply = await this.link.send([encodeValue(['script', 'load', source])])
+    return decodeMessage(reply) instanceof Error ? reply : digestScript(source)
+  }
+
   #evaluate(script: string, args: readonly string[] = []): Promise<unknown> {
-    return this.#call('eval', script, '0', this.owner, args)
+    return this.#call('eval', script, '0', this.owner, this.#detail, args)
   }
 
   async #call(...words: (string | readonly string[])[]): Promise<unknown> {
-    const reply = decodeMessage(await this.link.send([encodeValue(words.flat())], 2))
+    return this.#decode(await this.link.send([encodeValue(words.flat())], 2))
+  }
+
+  #decode(bytes: Buffer): unknown {
+    const reply = decodeMessage(bytes)
     if (reply instanceof Error)
       throw this.#fail(`${reply.message}; give a primary and a user who may run every command, or ${privateRemedy}`)
     return reply

@@ -2,6 +2,8 @@
 import { encodeValue, type RespValue, retypeArray } from '../../wire/resp.ts'
 import type { RelayClient } from '../relay.ts'
 import type { RedisLink } from './link.ts'
+import { encodeError, ok } from './plan.ts'
+import type { ReplicationStatus } from './replication-status.ts'
 import { describeRedisReply, type RedisRelayRequest } from './requests.ts'
 
 /** What sessions share until the node crashes. */
@@ -13,12 +15,7 @@ export interface ServerState {
   /** The value of `notify-keyspace-events`. Until a node sets it, expired keys are announced, as if the server were configured so. */
   events: string | undefined
   readonly versionLines: string
-}
-
-export const ok: Buffer = Buffer.from('+OK\r\n')
-
-export function encodeError(message: string): Buffer {
-  return Buffer.from(`-${message.replace(/[\r\n]/g, ' ')}\r\n`, 'latin1')
+  readonly status: ReplicationStatus
 }
 
 export class RedisSession {
@@ -34,8 +31,10 @@ export class RedisSession {
   database = '0'
   /** The commands since MULTI, and whether one has been rejected. */
   transaction: { readonly requests: RedisRelayRequest[]; isAborted: boolean } | undefined
-  /** The real connection on which the session watches keys. */
-  watchLink: RedisLink | undefined
+  /** The keys that the session watches, on a real connection of its own. A watch is broken if a change has been seen before EXEC. */
+  watch: { readonly link: RedisLink; readonly keys: string[]; isBroken: boolean } | undefined
+  /** The primary's position after the session's latest write. */
+  position = 0
   hasEnded = false
   readonly #client: RelayClient
   readonly #server: ServerState
@@ -101,8 +100,8 @@ export class RedisSession {
         return Buffer.from('+RESET\r\n')
       case 'info':
         return this.#formatInfo(args.map((section) => section.toLowerCase()))
-      case 'wait':
-        return /^0,\d+$/.test(String(args)) ? 0 : undefined
+      case 'role':
+        return this.#server.status.describeRole()
       case 'client id':
         return this.id
       case 'client setname':
@@ -143,7 +142,7 @@ export class RedisSession {
       Server: `${this.#server.versionLines}redis_mode:standalone\r\n`,
       Memory: 'maxmemory:0\r\nmaxmemory_policy:noeviction\r\n',
       Persistence: 'loading:0\r\n',
-      Replication: 'role:master\r\nconnected_slaves:0\r\n',
+      Replication: this.#server.status.formatInfo(),
       Cluster: 'cluster_enabled:0\r\n',
     }
     const wantsAll = wanted.length === 0 || wanted.some((section) => /^(all|default|everything)$/.test(section))
@@ -157,7 +156,8 @@ export class RedisSession {
     this.version = Number(version)
     if (/^setname$/i.test(options.at(-2) ?? '')) this.#name = options.at(-1) as string
     const [, product, release] = /(redis|valkey)_version:(\S+)\s*$/.exec(this.#server.versionLines) as unknown as [string, string, string]
-    const facts = { server: product, version: release, proto: this.version, id: this.id, mode: 'standalone', role: 'master', modules: [] }
+    const role = this.#server.status.isReplica ? 'replica' : 'master'
+    const facts = { server: product, version: release, proto: this.version, id: this.id, mode: 'standalone', role, modules: [] }
     return this.#encodeMap(Object.entries(facts).flat())
   }
 

@@ -3,6 +3,9 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import type { Redis } from 'ioredis'
+import { badOption, thrownText } from '../../../core/errors.ts'
+import { redact } from '../../../core/redact.ts'
+import { redactCause } from '../../../core/redact-error.ts'
 import { loadClient } from '../../redis/redis-server.ts'
 import { awaitResponse } from '../../timeout.ts'
 import type { RelayClient, RelaySession } from '../relay.ts'
@@ -13,12 +16,24 @@ const closeTimeoutMs = 5000
 /** Serves real streams, one request at a time. */
 export class StreamServer {
   /** The first error of the relay. The client gets only an error reply, which it may swallow. */
-  failure: unknown
+  #failure: unknown
   readonly #accept: (client: RelayClient) => RelaySession
   #idle: Promise<void> = Promise.resolve()
 
   constructor(accept: (client: RelayClient) => RelaySession) {
     this.#accept = accept
+  }
+
+  /**
+   * Runs the user's code, whose clients this serves.
+   * @param option begins the message of an error
+   */
+  async runOption<T>(option: string, body: () => Promise<T>): Promise<T> {
+    const result = await body().catch((cause: unknown) => {
+      throw this.#failure ?? Object.assign(badOption(redact(`${option}: ${thrownText(cause)}`)), { cause: redactCause(cause) })
+    })
+    if (this.#failure !== undefined) throw this.#failure
+    return result
   }
 
   /** Calls `body` with the URL of a loopback port. */
@@ -68,7 +83,7 @@ export class StreamServer {
   /** Runs work after all earlier work. */
   enqueue(work: () => Promise<void>, onFailure?: () => void): void {
     this.#idle = this.#idle.then(work).catch((error: unknown) => {
-      this.failure ??= error
+      this.#failure ??= error
       onFailure?.()
     })
   }

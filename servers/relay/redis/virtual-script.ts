@@ -8,8 +8,18 @@
  * - That seed gives each name a *rank*, and the cursor of a scan is a rank. A scan therefore misses no name that exists throughout.
  * - Messages never reach the server's channels. The script matches them with the subscriptions, and the relay delivers them.
  */
-import type { CommandFacts } from './claimed-database.ts'
-import { ledgerFunctions } from './ledger.ts'
+import { type LedgerDetail, ledgerFunctions } from './ledger.ts'
+
+export interface CommandFacts {
+  /** The number of words, or its minimum negated. */
+  readonly arity: number
+  /** What the command does to the keys that it names. One without keys may reach beyond the database. */
+  readonly access: 'read' | 'write' | 'none'
+  /** Whether its first argument is its only key. */
+  readonly hasOneKey: boolean
+  /** The arity of each subcommand, by a name such as `client|id`. */
+  readonly subcommands: ReadonlyMap<string, number>
+}
 
 /** The last argument of a wrapped script, as JSON. */
 export interface ScriptInput {
@@ -24,7 +34,10 @@ export interface ScriptInput {
   readonly awaited: Readonly<Record<string, true>>
   /** The command that has made each subscription, and its channel or pattern. */
   readonly subscriptions: readonly (readonly [kind: string, name: string])[]
-  readonly isReadOnly: boolean
+  /** Whether a write ends the check, or gets the error of a replica. */
+  readonly onWrite: 'refuse' | 'reject' | undefined
+  /** The reply to WAIT. A replica has none. */
+  readonly replicas: number | undefined
 }
 
 /** The second element of a wrapped script's reply. The first is the script's own reply. */
@@ -33,11 +46,31 @@ export type ScriptEffects = readonly [
   writes: number,
   deadlines: readonly (readonly [key: Buffer, dateMs: number])[],
   messages: readonly (readonly [subscription: number, channel: Buffer, content: Buffer])[],
+  /** The words of each PUBLISH and SPUBLISH. */
+  published: readonly (readonly Buffer[])[],
   /** The microseconds after `now` of the last reading of TIME, or -1. */
   micros: number,
   /** The command that the relay has refused, and its key if the reason is that another client owns that key. */
   refusal: readonly [what?: Buffer, key?: Buffer],
 ]
+
+export const readOnlyError = "READONLY You can't write against a read only replica."
+export const waitOnReplicaError = 'ERR WAIT cannot be used with replica instances.'
+
+/**
+ * Declares `shift`, by which deadlines are stored late, and `expire`, given the functions of the ledger. `expire` deletes a key or its fields
+ * with `write` if their deadlines have passed, gives the other deadlines to `note`, and returns whether the key has expired.
+ */
+export const expiryFunctions: string = `
+local shift = 1e13
+local function expire(key, now, write, note)
+  local at = call('pexpiretime', key) - shift
+  if at > -shift and at < now then write('del', key) return true elseif at > -shift then note(key, at) end
+  for _, field in ipairs(hasFieldTimes(key) and call('hkeys', key) or {}) do
+    at = call('hpexpiretime', key, 'fields', 1, field)[1] - shift
+    if at > -shift and at < now then write('hdel', key, field) elseif at > -shift then note(key, at) end
+  end
+end`
 
 /** The Lua code that performs each command, from its `name` and its words `a`. `call` executes a command on the server, and throws errors. */
 const translations: Readonly<Record<string, string>> = {
@@ -102,13 +135,7 @@ const translations: Readonly<Record<string, string>> = {
   'counterpoint.expire': `
     local expired = {}
     for _, key in ipairs(KEYS) do
-      local at = call('pexpiretime', key) - shift
-      if at > -shift and at < now then write('del', key) table.insert(expired, key)
-      elseif at > -shift then noteDeadline(key, at) end
-      for _, field in ipairs(kinds:find(' hpexpire=') and call('type', key).ok == 'hash' and call('hkeys', key) or {}) do
-        at = call('hpexpiretime', key, 'fields', 1, field)[1] - shift
-        if at > -shift and at < now then write('hdel', key, field) elseif at > -shift then noteDeadline(key, at) end
-      end
+      if expire(key, now, write, noteDeadline) then table.insert(expired, key) end
       if input.awaited[key] then writes = 2 end
     end
     return expired`,
@@ -252,7 +279,9 @@ const translations: Readonly<Record<string, string>> = {
     return {ok = 'OK'}`,
 
   'publish spublish': `
+    if #a ~= 3 then return call(unpack(a)) end
     local before = #messages
+    table.insert(published, {name, tostring(a[2]), tostring(a[3])})
     for i, one in ipairs(input.subscriptions) do
       local isPattern = one[1] == 'psubscribe'
       if (one[1] == 'ssubscribe') == (name == 'spublish') and (isPattern and matches(one[2], a[2]) or not isPattern and one[2] == a[2]) then
@@ -260,6 +289,9 @@ const translations: Readonly<Record<string, string>> = {
       end
     end
     return #messages - before`,
+  wait: `
+    call(unpack(a))
+    return input.replicas or error({err = '${waitOnReplicaError}'})`,
   pubsub: `
     local what, counts, names, reply = lower(a[2]), {}, {}, {}
     local kind = what == 'numpat' and 'psubscribe' or what:find('^shard') and 'ssubscribe' or 'subscribe'
@@ -304,8 +336,17 @@ export function writeFunctionScript(library: string): string {
     )
 }
 
+/** Returns the name of the hidden key with the times of streams. */
+export function nameStampsKey(owner: string): string {
+  return `${owner}:stamps`
+}
+
 /** Returns a function that wraps scripts. The script comes first, so that it keeps its line numbers and sees none of the wrapper's variables. */
-export function createWrapper(owner: string, commands: ReadonlyMap<string, CommandFacts>): (source: string) => string {
+export function createWrapper(
+  owner: string,
+  detail: LedgerDetail,
+  commands: ReadonlyMap<string, CommandFacts>,
+): (source: string) => string {
   const isWrite = (name: string, access: string): boolean => access === 'write' || name.startsWith('flush')
   // Each command's kind is r if it reads, w if it writes and x if it is refused. It is in upper case if the command is translated.
   const kinds = [...commands, ['counterpoint.expire', { access: 'write' }] as const].map(([name, { access }]) => {
@@ -318,13 +359,13 @@ export function createWrapper(owner: string, commands: ReadonlyMap<string, Comma
   )
   const wrapper = `
 end
-local input, owner, kinds, shift = cjson.decode(table.remove(ARGV)), '${owner}', '${kinds.sort().join('')}', 1e13
+local input, owner, detail, kinds = cjson.decode(table.remove(ARGV)), '${owner}', '${detail}', '${kinds.sort().join('')}'
 local call, now, seed, version, writes, deadlines, messages, refusal = redis.call, input.now, input.seed, 2, 0, {}, {}, {}
-local stamps, micros, ranks = owner .. ':stamps', -1, 2 ^ 24 ${ledgerFunctions}
+local stamps, published, micros, ranks = '${nameStampsKey(owner)}', {}, -1, 2 ^ 24 ${ledgerFunctions} ${expiryFunctions}
 local units = {ex = 1000, px = 1, exat = 1000, pxat = 1}
 local xaddOptions = {nomkstream = 1, keepref = 1, delref = 1, acked = 1, maxlen = 2, minid = 2, limit = 2}
 local function refuse(what, key) refusal = refusal[1] and refusal or {what, key} error(what) end
-local function write(name, key, ...) reserve(key) return call(name, key, ...) end
+local function write(name, key, ...) return (reserve(key) or refuse(name:upper(), key)) and call(name, key, ...) end
 local function lower(word) return tostring(word):lower() end
 local function format(number) return string.format('%.0f', number) end
 local function isInteger(word) return type(word) == 'number' and word % 1 == 0 or word == '0' or tostring(word):find('^%-?[1-9]%d*$') end
@@ -420,10 +461,12 @@ end
 -- The server rejects the command if it finds no keys in it, or if the script may not write.
 local function reserveKeys(word, ...)
   local hasOthers = (' ${withOtherKeys.sort().join(' ')} '):find(' ' .. word:lower() .. ' ', 1, true)
+  if version == 3 then redis.setresp(2) end
   for _, key in ipairs(hasOthers and redis.pcall('command', 'getkeys', word, ...) or {(...)}) do
     local ok, isReserved = pcall(reserve, key)
     if ok and not isReserved then refuse(word:upper(), tostring(key)) end
   end
+  if version == 3 then redis.setresp(3) end
 end
 local known, isAwaited = {}, next(input.awaited)
 local function perform(send, word, ...)
@@ -436,7 +479,8 @@ local function perform(send, word, ...)
   end
   if kind == 'x' then refuse(word:upper()) end
   if kind == 'w' or kind == 'W' then
-    if input.isReadOnly then refuse(word:upper()) end
+    if input.onWrite == 'refuse' then refuse(word:upper()) end
+    if input.onWrite then return (send == call and error or toError)({err = "${readOnlyError}"}) end
     reserveKeys(word, ...)
     writes = math.max(writes, 1)
     if isAwaited then for _, one in ipairs({...}) do if input.awaited[tostring(one)] then writes = 2 end end end
@@ -460,7 +504,7 @@ local _, reply = xpcall(
   function(thrown) return type(thrown) == 'table' and thrown.err and thrown or {err = 'ERR ' .. tostring(thrown)} end)
 -- A nil would end the array, and false is null only in RESP 2.
 if reply == nil then redis.setresp(2) reply = false end
-return {reply, {writes, deadlines, messages, micros, refusal}}`
+return {reply, {writes, deadlines, messages, published, micros, refusal}}`
   return (source) => {
     const shebang = /^#![^\n]*\n/.exec(source)?.[0] ?? ''
     return `${shebang}local function main(redis, server, math, os, load, loadstring, _G, ...) ${source.slice(shebang.length)}${wrapper}`
