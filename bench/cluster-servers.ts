@@ -17,13 +17,16 @@ const counting = {
   linearizable: counter,
   runs: 500,
 }
+const redisCounter = { ...counting, programs: { app: { entry: locate('redis-counter'), count: 3 }, db: { server: 'redis' } } }
 const queueing = { calls: { add: (node: Untyped, id: number) => node.add(id) }, runs: 100 }
 
 const subjects: Readonly<Record<string, ClusterProgramOptions>> = {
   'postgres-counter': countBeside(0),
   'postgres-20-tables': countBeside(20),
   'postgres-200-tables': countBeside(200),
-  'redis-counter': { ...counting, programs: { app: { entry: locate('redis-counter'), count: 3 }, db: { server: 'redis' } } },
+  'postgres-replica': readFromReplica(countBeside(0)),
+  'redis-counter': redisCounter,
+  'redis-replica': readFromReplica(redisCounter),
   bullmq: {
     ...queueing,
     programs: {
@@ -62,6 +65,11 @@ function countBeside(tables: number): ClusterProgramOptions {
     await client.end()
   }
   return { ...counting, programs: { app: { entry: locate('postgres-counter'), count: 3 }, db: { server: 'postgres', prepare } } }
+}
+
+/** Returns a counter whose reads go to a replica, and so are no longer linearizable. */
+function readFromReplica({ programs, linearizable: _, ...options }: ClusterProgramOptions): ClusterProgramOptions {
+  return { ...options, programs: { ...programs, app: { ...programs.app, env: { REPLICA: 'replica' } }, replica: { replicaOf: 'db' } } }
 }
 
 async function createQueue(connectionString: string): Promise<void> {

@@ -156,7 +156,7 @@ export interface ClusterOptions<Node> extends SharedClusterOptions<NoInfer<Node>
   readonly load?: () => unknown
   /** Adds a fault that sets a node's `Date` up to this far ahead or behind for a while. */
   readonly clockSkewMs?: number
-  /** Lets a crash lose the writes that no `disk.sync()` has followed, and lose or tear a program's unsynced changes to files. */
+  /** Lets a crash lose the writes that no `disk.sync()` has followed, lose or tear a program's unsynced changes to files, and lose a database's unsynced commits. */
   readonly loseUnsyncedWrites?: boolean
 }
 

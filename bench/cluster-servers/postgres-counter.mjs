@@ -1,10 +1,15 @@
 /** A counter in one row, which each increment locks. */
 import pg from 'pg'
 
-const pool = new pg.Pool({ connectionString: 'postgres://app@db/app' })
-pool.on('error', () => {}).on('connect', (client) => client.on('error', () => {}))
+function connect(host) {
+  const pool = new pg.Pool({ connectionString: `postgres://app@${host}/app` })
+  return pool.on('error', () => {}).on('connect', (client) => client.on('error', () => {}))
+}
 
-export const read = async () => (await pool.query('select n from counter')).rows[0].n
+const pool = connect('db')
+const reader = process.env.REPLICA ? connect(process.env.REPLICA) : pool
+
+export const read = async () => (await reader.query('select n from counter')).rows[0].n
 
 export async function increment() {
   const client = await pool.connect()

@@ -18,7 +18,7 @@ import type { ClusterSimulator, NodeRole } from '../engine/simulator.ts'
 import { type AnsweredRequest, listAnsweredRequests } from './requests.ts'
 
 /** The faults that can strike a request, in the order in which they are tried. */
-export const trialFaults = ['lag', 'failover', 'deployment', 'lost reply', 'outage', 'crash', 'stall'] as const
+export const trialFaults = ['lag', 'failover', 'power failure', 'deployment', 'lost reply', 'outage', 'crash', 'stall'] as const
 export type TrialFault = (typeof trialFaults)[number]
 
 interface SurveyedRequest extends AnsweredRequest {
@@ -56,6 +56,7 @@ export interface TrialChoices {
   readonly latencyMs: number
   /** Whether a property keeps a run going until the cluster has recovered. */
   readonly awaitsRecovery: boolean
+  readonly losesUnsyncedWrites: boolean
 }
 
 /** The time before the first calls, between later ones, and after the last fault. */
@@ -68,6 +69,7 @@ const periodic = { maxMs: 65_000, events: 2000 } as const
 const durationsMs: Readonly<Record<TrialFault, number>> = {
   lag: 65_000,
   failover: 1,
+  'power failure': 100,
   deployment: 100,
   'lost reply': 1 / 16,
   outage: 65_000,
@@ -84,6 +86,7 @@ const laterCalls = { rounds: 2, gapMs: 100 } as const
 const kinds: Readonly<Record<TrialFault, ClusterFaultKind>> = {
   lag: 'lag',
   failover: 'failover',
+  'power failure': 'crash',
   deployment: 'stop',
   'lost reply': 'drop',
   outage: 'crash',
@@ -144,9 +147,9 @@ export class Trials {
     const step: PlannedFault = {
       ...plainFault,
       kind: kinds[fault],
-      node: fault === 'outage' || fault === 'lost reply' ? server : client,
-      // A deployment meets the work that the reply starts.
-      atMs: fault === 'deployment' ? atMs + 2 * latencyMs : atMs,
+      node: isOfClient(fault) ? client : server,
+      // A deployment meets the work that the reply starts, and a power failure loses a write that has been acknowledged.
+      atMs: fault === 'deployment' || fault === 'power failure' ? atMs + 2 * latencyMs : atMs,
       durationMs: Math.max(durationsMs[fault], Math.ceil(1.25 * (crashRecoveryMs - recoveryMs))),
       isUnannounced: true,
       aftermathMs: awaitsRecovery ? clamp(recoveryMs + pauseMs, aftermath.minMs, aftermath.maxMs) : aftermath.unwatchedMs,
@@ -184,17 +187,14 @@ export class Trials {
   }
 
   #listTrials(): void {
-    const { roles, faults } = this.#choices
+    const { roles, faults, losesUnsyncedWrites } = this.#choices
     const applies = ({ request: { client, server }, fault, replica = server }: Trial): boolean => {
-      const targets = isOfReplicas(fault)
-        ? [server, replica]
-        : fault === 'lost reply'
-          ? [client, server]
-          : [fault === 'outage' ? server : client]
+      const targets = isOfClient(fault) ? [client] : [server, fault === 'lost reply' ? client : replica]
       if (fault === 'stall' && roles[client]?.isClient) return false
       return faults.includes(kinds[fault]) && targets.every((node) => !roles[node]?.spared.includes(kinds[fault]))
     }
     const vary = (request: SurveyedRequest, fault: TrialFault): Trial[] => {
+      if (fault === 'power failure' && (!losesUnsyncedWrites || request.committedMs === undefined)) return []
       if (!isOfReplicas(fault)) return [{ request, fault }]
       const each = roles.flatMap(({ primary }, replica) => (primary === request.server ? { request, fault, replica } : []))
       if (request.committedMs === undefined) return []
@@ -226,6 +226,10 @@ export class Trials {
     )
     return { seed: new RandomStream(seed, -1, index).below(2 ** 31), nodes: roles.length, latencyMs, quietMs, steps }
   }
+}
+
+function isOfClient(fault: TrialFault): boolean {
+  return fault === 'deployment' || fault === 'crash' || fault === 'stall'
 }
 
 function isOfReplicas(fault: TrialFault): boolean {
