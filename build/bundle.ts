@@ -116,7 +116,6 @@ async function bundle(format: 'esm' | 'cjs', entries: readonly string[], prefix:
       preserveModuleUrls(),
       addNotices(),
       format === 'cjs' && assignConstantExports(),
-      compactChunks(format),
       {
         name: 'locate-vendored',
         // Both module systems use the one copy outside dist/cjs/.
@@ -132,6 +131,8 @@ async function bundle(format: 'esm' | 'cjs', entries: readonly string[], prefix:
         renderChunk: (code, { fileName }) =>
           code.replace(' from "lodash"', ` from "./${posix.relative(posix.dirname(fileName), lodashWrapper)}"`),
       },
+      // This follows the plugins that search the text of a chunk.
+      compactChunks(format),
       {
         name: 'plan-chunks',
         // Importing an entry point must have the same effects as it has without bundling.
@@ -166,9 +167,7 @@ async function bundle(format: 'esm' | 'cjs', entries: readonly string[], prefix:
 /** Returns a library as one CommonJS file that starts with its notices. */
 async function vendorLibrary(name: string, prebuilt: string | undefined): Promise<string> {
   const source = locatePackage(name)
-  // Only comments and white space are removed, so stacks keep their names.
-  const compact = (code: string): string => transformSync(code, { minifyWhitespace: true, legalComments: 'none', lineLimit: 200 }).code
-  if (prebuilt !== undefined) return formatNoticeComment([source]) + compact(readFileSync(join(source, prebuilt), 'utf8'))
+  if (prebuilt !== undefined) return formatNoticeComment([source]) + removeWhiteSpace(readFileSync(join(source, prebuilt), 'utf8'))
   const emptyModule = '\0empty'
   const omitUnused: Plugin = {
     name: 'omit-unused',
@@ -180,7 +179,7 @@ async function vendorLibrary(name: string, prebuilt: string | undefined): Promis
     cwd: root,
     platform: 'node',
     tsconfig: false,
-    plugins: [omitUnused, { name: 'compact', renderChunk: compact }, addNotices()],
+    plugins: [omitUnused, { name: 'compact', renderChunk: removeWhiteSpace }, addNotices()],
   })
   const { output } = await build.generate({ format: 'cjs', minify: false, comments: false })
   await build.close()
@@ -284,9 +283,9 @@ function assignConstantExports(): Plugin {
 }
 
 /**
- * Shortens a chunk without moving any line. It removes the tabs with which the bundler indents; the sources indent with spaces, so their
- * multi-line strings do not change. In CommonJS, it also drops annotations, and abbreviates the names of imported chunks. The bundled models
- * stay as they are, because the explorer shows their source text.
+ * Shortens a chunk. An ES module keeps its lines, and loses only the tabs with which the bundler indents; the sources indent with spaces, so
+ * their multi-line strings do not change. CommonJS, which Node itself never loads, loses its white space, and abbreviates the names of
+ * imported chunks. The bundled models stay as they are, because the explorer shows their source text.
  */
 function compactChunks(format: 'esm' | 'cjs'): Plugin {
   return {
@@ -294,9 +293,14 @@ function compactChunks(format: 'esm' | 'cjs'): Plugin {
     renderChunk: (code, { fileName }) => {
       if (fileName.startsWith('models/')) return null
       const unindented = code.replace(/^\t+/gm, '')
-      return format === 'esm' ? unindented : unindented.replaceAll('/* @__PURE__ */ ', '').replace(/\brequire_c(?=\d+\b)/g, '$$c')
+      return format === 'esm' ? unindented : removeWhiteSpace(unindented.replace(/\brequire_c(?=\d+\b)/g, '$$c'))
     },
   }
+}
+
+/** Removes only comments and white space, so stacks keep their names. Lines stay short, because Node prints the line of an uncaught error. */
+function removeWhiteSpace(code: string): string {
+  return transformSync(code, { minifyWhitespace: true, legalComments: 'none', lineLimit: 200 }).code
 }
 
 function compileDeclarations(): OutputFiles {
