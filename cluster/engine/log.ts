@@ -14,6 +14,9 @@ import { snapshotValue } from './values.ts'
 /** The key of `Located`. It is a symbol so that runs, which are compared as JSON, do not differ by their call stacks. */
 export const sourceLine: unique symbol = Symbol('sourceLine')
 
+/** The key of the line that has called the function of a `sourceLine`, which is often a helper for all queries. */
+export const callerLine: unique symbol = Symbol('callerLine')
+
 /** The key of a segment's connection. It is a symbol for the same reason. */
 export const connectionKey: unique symbol = Symbol('connection')
 
@@ -30,6 +33,7 @@ export interface LoggedExchange {
   committedMs?: number
   /** The line of code that awaits the reply, or else the one that wrote the request. */
   [sourceLine]?: string | undefined
+  [callerLine]?: string | undefined
 }
 
 export interface LoggedCommit {

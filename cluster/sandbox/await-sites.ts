@@ -4,7 +4,7 @@
  */
 import v8 from 'node:v8'
 import { findPackageName, formatCallSite, isForeignFile, listCallSites } from '../../runtime/caller-files.ts'
-import { type LoggedExchange, sourceLine } from '../engine/log.ts'
+import { callerLine, type LoggedExchange, sourceLine } from '../engine/log.ts'
 import type { ClusterSimulator } from '../engine/simulator.ts'
 import { getEnteredNode } from './context.ts'
 
@@ -22,17 +22,18 @@ const pauses = new WeakMap<LoggedExchange, () => void>()
 
 /** Records the lines until the run ends. That takes some microseconds for each promise. */
 export function trackAwaitSites(simulator: ClusterSimulator): void {
-  const sites = new WeakMap<object, NodeJS.CallSite>()
+  const sites = new WeakMap<object, readonly NodeJS.CallSite[]>()
   const init = (promise: object, parent: object | undefined): void => {
-    const site = parent && getEnteredNode() && listCallSites(init, maxFrames).find(isOwnStatement)
-    if (site !== undefined) sites.set(promise, site)
+    const own = parent && getEnteredNode() && listCallSites(init, maxFrames).filter(isOwnStatement)
+    if (own?.[0]?.isAsync() === false) sites.set(promise, own)
   }
   const before = (promise: object): void => {
-    const site = sites.get(promise)
+    const [site, caller] = sites.get(promise) ?? []
     if (site === undefined || awaited?.event !== simulator.eventCount) return
     const { exchange } = awaited
     awaited = undefined
     exchange[sourceLine] = formatCallSite(site)
+    exchange[callerLine] = caller && formatCallSite(caller)
     pauses.get(exchange)?.()
   }
   const stop = v8.promiseHooks.createHook({ init, before })
@@ -56,6 +57,6 @@ export function pauseAtWaiter(exchange: LoggedExchange, pause: () => void): () =
 
 function isOwnStatement(site: NodeJS.CallSite): boolean {
   const file = site.getScriptNameOrSourceURL() ?? ''
-  if (site.isAsync() || !isForeignFile(file)) return false
+  if (!isForeignFile(file)) return false
   return !clientPackages.test(findPackageName(file) ?? '') && !wrapperNames.test(site.getFunctionName() ?? '')
 }

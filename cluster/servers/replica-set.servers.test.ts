@@ -87,7 +87,7 @@ describe.skipIf(redisProducts.Redis === null)('replicas', () => {
     const { message, replay } = await fail(options)
     expect(message).toMatch(/commits do not reach .*replica-1 for/)
     expect(message).toMatch(
-      /replica-1 lacked commit 1:\n {2}written at .* by .*app.mjs:5: RPUSH items \d+\n {2}read by .*app.mjs:9: LLEN items\n/i,
+      /replica-1 lacked commit 1:\n {2}wrote at .*: RPUSH items \d+ \(.*app.mjs:5, from .*\n {2}read: LLEN items \(.*app.mjs:9/i,
     )
     expect((await fail({ ...options, replay })).runs).toBe(1)
   })
@@ -97,7 +97,7 @@ describe.skipIf(redisProducts.Redis === null)('replicas', () => {
     expect(summary).toContain("No replica took over from its primary; list 'failover' in faults")
     expect(summary).toContain('The only request survived its lag')
     const { message } = await fail(createOptions({ always: { noneLost }, faults: ['failover'] }))
-    expect(message).toMatch(/the failover of db to replica-\d lost 1 acknowledged commit:\n {2}written at .* by .*app.mjs:5: RPUSH/i)
+    expect(message).toMatch(/the failover of db to replica-\d lost 1 acknowledged commit:\n {2}wrote at .*: RPUSH .*app.mjs:5/i)
     await checkCluster(createOptions({ always: { noneLost }, faults: ['failover'] }, { spare: ['failover'] }))
   })
 

@@ -134,8 +134,9 @@ export class ReplicaSet implements ServerGroup {
       content: { commit: position },
       channel,
       deliver: () => node.run(() => relay.apply(position)),
+      isVoid: () => position <= this.#basePosition,
       lose: () => {
-        replica.hasMissed = true
+        replica.hasMissed ||= position > this.#basePosition
       },
     })
   }

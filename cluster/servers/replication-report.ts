@@ -3,7 +3,7 @@ import { relative } from 'node:path'
 import { sortBy, uniqBy } from '../../core/collections.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { clip, visible } from '../../core/text/text.ts'
-import { type CommitLoss, formatMs, type LoggedCommit, type LoggedExchange, type StaleRead, sourceLine } from '../engine/log.ts'
+import { type CommitLoss, callerLine, formatMs, type LoggedCommit, type LoggedExchange, type StaleRead, sourceLine } from '../engine/log.ts'
 import { findShape } from '../engine/shape.ts'
 import type { ClusterSimulator } from '../engine/simulator.ts'
 
@@ -54,8 +54,8 @@ function describeRead({ atMs, replica, exchange, lacked }: StaleRead, commit: Lo
   return [
     `At ${formatMs(atMs)}, ${simulator.nameOf(replica)} lacked commit ${commit.position}${others}:`,
     ...describeCommit(commit),
-    `  read by ${describeRequest(exchange)}`,
-    ...(exchange.reply?.shown ? [`  which got ${clip(exchange.reply.shown, maxTextLength)}`] : []),
+    `  read: ${describeRequest(exchange)}`,
+    ...(exchange.reply?.shown ? [`  got: ${clip(exchange.reply.shown, maxTextLength)}`] : []),
   ]
 }
 
@@ -75,9 +75,10 @@ function describeLoss({ atMs, primary, successor, lost }: CommitLoss, simulator:
 function describeCommit({ atMs, exchanges }: LoggedCommit): string[] {
   const telling = exchanges.filter(({ reply }) => reply?.isEmpty !== true && !reply?.shown.startsWith('SELECT'))
   const shown = (telling.length > 0 ? telling : exchanges).slice(0, limits.requests)
-  return shown.map((exchange, i) => `  ${i === 0 ? `written at ${formatMs(atMs)} by` : 'and by'} ${describeRequest(exchange)}`)
+  return shown.map((exchange, i) => `  ${i === 0 ? `wrote at ${formatMs(atMs)}` : 'and'}: ${describeRequest(exchange)}`)
 }
 
-function describeRequest({ request, [sourceLine]: line }: LoggedExchange): string {
-  return `${line === undefined ? '' : `${relative('', line)}: `}${clip(request.shown, maxTextLength)}`
+function describeRequest({ request, [sourceLine]: line, [callerLine]: caller }: LoggedExchange): string {
+  const lines = [line, caller].flatMap((one) => (one === undefined ? [] : relative('', one)))
+  return `${clip(request.shown, maxTextLength)}${lines.length === 0 ? '' : ` (${lines.join(', from ')})`}`
 }
