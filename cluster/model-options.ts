@@ -4,12 +4,16 @@ import { badOption } from '../core/errors.ts'
 import { suggest } from '../core/names.ts'
 import { functionRule, type OptionRule, stringRule, validateOptions } from '../core/options.ts'
 import type { Untyped } from './disk.ts'
+import type { NodeRole } from './engine/simulator.ts'
 
 /** The long form of a `ClusterAction`. Its functions receive the action's arguments: the `each` value, if any, and then the `over` value. */
 export interface ClusterActionSpec {
-  /** The name of one of `calls`, `timeout`, `crash` or `restart`. Defaults to the name of the action. */
+  /** The name of one of `calls`, `timeout`, `crash`, `restart`, `replicate` or `failover`. Defaults to the name of the action. */
   readonly do?: string
-  /** The node's ID or host name, or a function that returns it. Defaults to the action's process, or to the only node that gets the call. */
+  /**
+   * The node's ID or host name, or a function that returns it. Defaults to the action's process, or to the only node that gets the call. For
+   * `replicate` and `failover`, it is a replica, and defaults to the only one.
+   */
   readonly node?: number | string | ((...args: Untyped[]) => number | string)
   /** Returns the call's argument. By default, that is the action's argument besides its process, if it has one. */
   readonly value?: (...args: Untyped[]) => unknown
@@ -24,7 +28,7 @@ export interface ClusterActionSpec {
 
 /**
  * The counterpart of a model's action on the nodes: one of `calls`, a `timeout`, a `crash` that lasts until a `restart`, a request to a
- * database, the passing of time, or nothing if it is `null`.
+ * database, `replicate` for a replica's next commit, a `failover` to a replica, the passing of time, or nothing if it is `null`.
  */
 export type ClusterAction = string | ClusterActionSpec | null
 
@@ -48,6 +52,9 @@ export interface ClusterModelOptions<Nodes> {
   /** Projects the nodes and a model's state to values that must be equal after each step. */
   readonly see?: ClusterObservation<Nodes>
 }
+
+/** The operations whose node is a replica of a database. */
+export const replicaOperations: readonly string[] = ['replicate', 'failover']
 
 const nodeRule: OptionRule = {
   expected: 'an ID, a host name or a function that returns one',
@@ -73,14 +80,14 @@ export function validateModelOptions(
   context: string,
   { actions = {}, see }: ClusterModelOptions<never>,
   calls: readonly string[],
-  hasServer: boolean,
+  roles: readonly NodeRole[],
 ): void {
   if (see !== undefined) {
     validateOptions(context, see, { real: functionRule, model: functionRule, message: functionRule }, badOption, 'see')
     if (see.real === undefined || see.model === undefined)
       throw badOption(`${context}: see needs two functions; write see: { real: (nodes) => …, model: (s) => … }`)
   }
-  const operations = [...calls, 'timeout', 'crash', 'restart']
+  const operations = [...calls, 'timeout', 'crash', 'restart', ...replicaOperations]
   for (const [name, action] of Object.entries(actions)) {
     if (action === null) continue
     const where = `${context}: actions.${name}`
@@ -101,7 +108,7 @@ export function validateModelOptions(
       continue
     }
     if (request !== undefined) {
-      if (!hasServer)
+      if (!roles.some(({ isServer }) => isServer))
         throw badOption(`${where}: a request goes to a database, but no program is one; add db: { server: 'postgres' } to programs`)
       if ((spec.do ?? value) !== undefined)
         throw badOption(`${where}: a request takes only node; remove ${value === undefined ? 'do' : 'value'}`)
@@ -109,8 +116,10 @@ export function validateModelOptions(
     }
     if (!operations.includes(operation)) {
       const remedy = operation === 'wait' ? '; to let time pass, write { waitMs: 1000 }' : suggest(operation, operations)
-      throw badOption(`${where}: "${operation}" is not one of calls, timeout, crash or restart${remedy}`)
+      throw badOption(`${where}: "${operation}" is not one of calls, timeout, crash, restart, replicate or failover${remedy}`)
     }
+    if (replicaOperations.includes(operation) && !calls.includes(operation) && roles.every(({ primary }) => primary === undefined))
+      throw badOption(`${where}: ${operation} needs a replica, but no program is one; add replica: { replicaOf: 'db' } to programs`)
     if (value !== undefined && !calls.includes(operation)) throw badOption(`${where}: a ${operation} takes no value; remove it`)
   }
 }

@@ -305,12 +305,7 @@ export function validateClusterOptions(options: AnyClusterOptions): void {
   }
   if (options.breakAt !== undefined && options.replay === undefined)
     fail('breakAt needs the replay string of a failure; add that, or remove breakAt')
-  validateModelOptions(
-    'checkCluster',
-    options,
-    Object.keys(calls),
-    listRoles(options.programs ?? {}).some(({ isServer }) => isServer),
-  )
+  validateModelOptions('checkCluster', options, Object.keys(calls), listRoles(options.programs ?? {}))
   validateConsistency(options, summarizeCalls(options))
 }
 

@@ -2,6 +2,7 @@
 
 import { dirname, resolve } from 'node:path'
 import type { Verdict } from '../../checker/index.ts'
+import { describeReplication } from '../../cluster/servers/replication-report.ts'
 import { type Caveats, formatCaveats, mergeCaveats } from '../../core/caveats.ts'
 import type { AcceptOptions } from '../../core/check-options.ts'
 import { countBy, pick } from '../../core/collections.ts'
@@ -213,6 +214,7 @@ function reportRuns(request: TargetReplayRequest, outcome: ReplayOutcome, isInte
   const { gaps, untested, warnings } = run
   const recorded = recordedRun(run, scenario)
   const notes = [
+    ...(outcome.log === undefined || checkVerdicts[run.verdict] === 'holds' ? [] : describeReplication(outcome.log.simulator)),
     ...(runs.length > 1 ? [`${plural(runs.length, 'run')}: ${tallyText(runs)}`] : []),
     ...saveOutputs(request, run, recorded, outcome, io),
     ...(replayString === undefined

@@ -25,6 +25,11 @@ export interface HeldMessage extends Pick<MessageStep, 'from' | 'to' | 'sentIn' 
   readonly channel: OrderedChannel | undefined
 }
 
+/** Returns whether a message carries a commit of a database to its replica. */
+export function isCommit({ channel }: HeldMessage): boolean {
+  return channel?.isReplication === true
+}
+
 interface MessageInFlight extends HeldMessage {
   readonly segments: LoggedSegment[]
   /** The number of the simulator's event that sent the message. */

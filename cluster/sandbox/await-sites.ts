@@ -19,6 +19,7 @@ const maxFrames = 8
 let awaited: { readonly exchange: LoggedExchange; readonly event: number } | undefined
 
 const pauses = new WeakMap<LoggedExchange, () => void>()
+const resumed = new WeakSet<LoggedExchange>()
 
 /** Records the lines until the run ends. That takes some microseconds for each promise. */
 export function trackAwaitSites(simulator: ClusterSimulator): void {
@@ -34,6 +35,7 @@ export function trackAwaitSites(simulator: ClusterSimulator): void {
     awaited = undefined
     exchange[sourceLine] = formatCallSite(site)
     exchange[callerLine] = caller && formatCallSite(caller)
+    resumed.add(exchange)
     pauses.get(exchange)?.()
   }
   const stop = v8.promiseHooks.createHook({ init, before })
@@ -44,6 +46,11 @@ export function trackAwaitSites(simulator: ClusterSimulator): void {
 /** Announces that a reply reaches its node in the current event. */
 export function locateWaiter(exchange: LoggedExchange): void {
   awaited = { exchange, event: getEnteredNode()?.simulator.eventCount ?? -1 }
+}
+
+/** Returns whether the reply of an exchange has resumed a line of the user's code. */
+export function hasWaiter(exchange: LoggedExchange): boolean {
+  return resumed.has(exchange)
 }
 
 /** Calls `pause` just before the line that awaits a reply resumes. The returned function calls it instead, if that has not happened. */

@@ -1,6 +1,6 @@
 /** Relates the messages that a steered cluster holds to those of a model. */
 
-import type { HeldMessage, Steering } from '../../cluster/engine/steering.ts'
+import { type HeldMessage, isCommit, type Steering } from '../../cluster/engine/steering.ts'
 import { snapshotValue } from '../../cluster/engine/values.ts'
 import { sortBy } from '../../core/collections.ts'
 import type { Json } from '../../core/json.ts'
@@ -22,29 +22,39 @@ export class MessagesInFlight {
   readonly #steering: Steering
   readonly #translate: MessageTranslator
   readonly #requests: ServerRequests
+  readonly #steeredReplicas: readonly number[]
   readonly #tracked: WeakMap<HeldMessage, TrackedMessage> = new WeakMap()
 
-  constructor(steering: Steering, translate: MessageTranslator, requests: ServerRequests) {
+  /** @param steeredReplicas the replicas whose commits wait for a step */
+  constructor(steering: Steering, translate: MessageTranslator, requests: ServerRequests, steeredReplicas: readonly number[]) {
+    this.#steeredReplicas = steeredReplicas
     this.#requests = requests
     this.#steering = steering
     this.#translate = translate
   }
 
-  /** Runs the events that the model leaves out, and returns its messages that have been sent since the last call. */
-  async collect(): Promise<SentMessage[]> {
+  /**
+   * Runs the events that the model leaves out, and returns its messages that have been sent since the last call.
+   * @param isStart whether the nodes are starting. The commits that they make then belong to the initial state of every replica.
+   */
+  async collect(isStart = false): Promise<SentMessage[]> {
     const steering = this.#steering
     const sent: SentMessage[] = []
     for (;;) {
       for (const held of steering.pending.filter((one) => !this.#tracked.has(one))) {
         const { from, to } = held
         // The traffic of a database is never among the model's messages.
-        const messages = (held.segments[0]?.isWhole ? [] : listContents(held)).map((content) => this.#translate(content, from, to))
+        const messages = (held.segments[0]?.isWhole || isCommit(held) ? [] : listContents(held)).map((content) =>
+          this.#translate(content, from, to),
+        )
         const parts = messages.flatMap((message) => (message === null ? [] : [{ from, to, message }]))
         this.#tracked.set(held, { parts, copies: 1 })
         sent.push(...parts)
       }
       const isFree = (held: HeldMessage): boolean =>
-        this.#partsOf(held).length === 0 && !this.#requests.isHeld(held) && !this.#hasPredecessor(held)
+        isCommit(held)
+          ? isStart || !this.#steeredReplicas.includes(held.to) || this.#isObsolete(held)
+          : this.#partsOf(held).length === 0 && !this.#requests.isHeld(held) && !this.#hasPredecessor(held)
       const [orphan, server, next] = [this.#requests.findOrphan(), this.#requests.findOverdueServer(), steering.pending.find(isFree)]
       if (steering.simulator.isOver) return sent
       if (orphan !== undefined) await steering.drop(orphan)
@@ -76,6 +86,24 @@ export class MessagesInFlight {
     else if (request.isRepeatable) for (const copy of matching) await steering.drop(copy)
     else if (--tracked.copies === 0) await steering.drop(held)
     return null
+  }
+
+  /** Applies a replica's next commit. Returns the reason if there is none, and otherwise null. */
+  async replicate(replica: number): Promise<string | null> {
+    const { pending, simulator } = this.#steering
+    const commit = pending.find((held) => isCommit(held) && held.to === replica)
+    if (commit === undefined)
+      return `${simulator.nameOf(replica)} has no commit to apply; give the model one such step for each real commit`
+    if (!simulator.incarnationOf(replica).isAlive) return `${simulator.nameOf(replica)} applies no commit, because it is down`
+    await this.#steering.deliver(commit)
+    return null
+  }
+
+  /** Returns whether the primary has lost commits since it sent one. All of its replicas have then moved on with it. */
+  #isObsolete({ from, content }: HeldMessage): boolean {
+    const { commit } = content as { readonly commit: number }
+    const losses = this.#steering.simulator.log?.losses ?? []
+    return losses.some(({ primary, lost }) => primary === from && lost.some(({ position }) => position >= commit))
   }
 
   #partsOf(held: HeldMessage): readonly SentMessage[] {

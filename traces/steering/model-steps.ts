@@ -1,6 +1,6 @@
 /** Translates the steps of a user's model into requests to a steered cluster, and into the messages that those should cause. */
 import type { Json, Program, Simulation, State } from '../../checker/index.ts'
-import { type ClusterActionSpec, isDuration } from '../../cluster/model-options.ts'
+import { type ClusterActionSpec, isDuration, replicaOperations } from '../../cluster/model-options.ts'
 import { type AnyClusterOptions, selectNodes } from '../../cluster/options.ts'
 import { listRoles } from '../../cluster/programs/options.ts'
 import { UserError } from '../../core/errors.ts'
@@ -34,7 +34,7 @@ export type ClusterRequest =
   | MessageRequest
   | TimeoutRequest
   | { readonly do: 'call'; readonly node: number; readonly name: string; readonly value?: Json }
-  | { readonly do: 'crash' | 'restart'; readonly node: number }
+  | { readonly do: 'crash' | 'restart' | 'replicate' | 'failover'; readonly node: number }
   | { readonly do: 'request'; readonly node: number; readonly action: string; readonly isChanged: boolean }
   | { readonly do: 'wait'; readonly ms: number }
   | { readonly do: 'start' | 'nothing' | 'finish' }
@@ -124,7 +124,7 @@ export function mapStep(
         : plain(callUserFunction(`${cluster.name}: actions.${action}.value`, () => spec.value?.(...args)))
     return { do: 'call', node, name, ...(value !== undefined && { value }) }
   }
-  if (name === 'crash' || name === 'restart') return { do: name, node }
+  if (name === 'crash' || name === 'restart' || name === 'replicate' || name === 'failover') return { do: name, node }
   return { do: 'timeout', node, until: outcome.sent.length > 0 ? 'send' : outcome.isChanged || disabled ? 'change' : 'timer' }
 }
 
@@ -135,6 +135,17 @@ export function hasTimeouts({ actions = {}, calls = {} }: SizedCluster['options'
   return operations.includes('timeout') && !Object.hasOwn(calls, 'timeout')
 }
 
+/** Lists the replicas whose commits wait for a step. The others follow their primaries at once. */
+export function listSteeredReplicas({ actions = {}, calls = {}, programs = {} }: SizedCluster['options']): number[] {
+  const specs = Object.entries(actions).flatMap(([name, action]): ClusterActionSpec[] =>
+    action === null ? [] : [typeof action === 'string' ? { do: action } : { do: name, ...action }],
+  )
+  const chosen = specs.filter((spec) => spec.do === 'replicate' && (spec.request ?? spec.waitMs ?? calls['replicate']) === undefined)
+  return listRoles(programs).flatMap(({ host, primary }, id) =>
+    primary !== undefined && chosen.some(({ node = id }) => typeof node === 'function' || node === id || node === host) ? id : [],
+  )
+}
+
 function selectNode(cluster: SizedCluster, transition: AdaptedTransition, spec: ClusterActionSpec, args: readonly Json[]): number {
   const { options } = cluster
   const { action, process } = transition
@@ -143,13 +154,22 @@ function selectNode(cluster: SizedCluster, transition: AdaptedTransition, spec: 
   const all = [...new Array(options.nodes).keys()]
   const roles = listRoles(options.programs ?? {})
   const senders = spec.request === undefined ? all : all.filter((id) => !roles[id]?.isServer && !roles[id]?.isClient)
-  const allowed = call === undefined ? senders : selectNodes(options, name, typeof call === 'function' ? undefined : call.nodes)
+  const isOfReplica = (spec.request ?? call) === undefined && replicaOperations.includes(name)
+  const others = isOfReplica ? all.filter((id) => roles[id]?.primary !== undefined) : senders
+  const allowed = call === undefined ? others : selectNodes(options, name, typeof call === 'function' ? undefined : call.nodes)
   const chosen =
     typeof given === 'function'
       ? callUserFunction(`${cluster.name}: actions.${action}.node`, () => given(...args))
       : (given ?? (allowed.length === 1 ? (allowed[0] as number) : process))
   const node = typeof chosen === 'string' ? roles.findIndex(({ host }) => host === chosen) : chosen
-  if (typeof node === 'number' && (given === undefined ? allowed : all).includes(node)) return node
+  if (typeof node === 'number' && (given === undefined || isOfReplica ? allowed : all).includes(node)) return node
+  if (isOfReplica) {
+    const hosts = allowed.map((id) => roles[id]?.host)
+    throw createMappingError(
+      cluster,
+      `${stepText(transition)} needs a replica (${hosts.join(', ')}), not ${literal(chosen)}; choose one with actions: { ${action}: { do: '${name}', node: '${hosts[0]}' } }`,
+    )
+  }
   const problem =
     chosen === null ? 'belongs to no process' : `belongs to ${literal(chosen)}, which is not one of the nodes ${allowed.join(', ')}`
   throw createMappingError(
@@ -163,7 +183,7 @@ function explainUnmapped(action: string, mapped: readonly string[], actions: Pro
   const misspelled = nearest(action, unknown)
   const remedy =
     misspelled === null
-      ? `add a call of that name, or actions: { ${action}: … } with 'timeout', 'crash', 'restart', { waitMs }, { request }, the name of a call, or null if the nodes do nothing`
+      ? `add a call of that name, or actions: { ${action}: … } with 'timeout', 'crash', 'restart', 'replicate', 'failover', { waitMs }, { request }, the name of a call, or null if the nodes do nothing`
       : `rename actions.${misspelled}`
   return `the model's action ${action} has no mapping; ${remedy}`
 }
