@@ -195,8 +195,9 @@ export class ConsistencyCheck {
     if (decision.verdict === 'violated') {
       this.warnings = caveats.warnings
       this.#failingKey = decision.failing?.key
+      const { callTime = 0, returnTime = Number.POSITIVE_INFINITY } = decision.failing ?? {}
       // The evidence against linearizability has a better sentence, which takes longer to find.
-      return { property: level, message: level === 'linearizable' ? '' : decision.sentence }
+      return { property: level, message: level === 'linearizable' ? '' : decision.sentence, callMs: [callTime / 1e6, returnTime / 1e6] }
     }
     if (decision.verdict === 'holds') return { ...caveats, hasHeld: true }
     const reason = decision.verdict === 'unknown' ? decision.reached : decision.reason

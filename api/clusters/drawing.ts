@@ -4,7 +4,9 @@ import { formatMs, type LoggedStep } from '../../cluster/engine/log.ts'
 import type { FailedRun } from '../../cluster/failed-run.ts'
 import { encodePlan } from '../../cluster/replay-string.ts'
 import { ClusterError, listUnanswered } from '../../cluster/report.ts'
+import { hasWaiter } from '../../cluster/sandbox/await-sites.ts'
 import type { StepLocator } from '../../cluster/search.ts'
+import { selectStaleReads } from '../../cluster/servers/replication-report.ts'
 import { thrownText } from '../../core/errors.ts'
 import { visible } from '../../core/text/text.ts'
 import { writeOutputFile } from '../../io/output-file.ts'
@@ -51,18 +53,33 @@ export async function drawHtmlReport({ run }: FailedRun, command?: string): Prom
   return reportHtml({ header: { ...header, ...(header.opening && { opening: { ...header.opening, about } }) }, views })
 }
 
+/** Returns the number of the step in which a replica answers the stale read that the report names, if it names one. */
+export async function findStaleStep({ run: { simulator } }: FailedRun): Promise<string | undefined> {
+  const { exchange } = selectStaleReads(simulator)[0]?.read ?? {}
+  if (exchange === undefined) return undefined
+  const { drawClusterLog, maxDrawnSteps } = await import('../../traces/drawing/cluster-log.ts')
+  const { serials, stepNumbers } = drawClusterLog(simulator, maxDrawnSteps.html)
+  const step = simulator.log?.steps.find(({ received }) => received?.segment?.exchange === exchange)
+  return stepNumbers?.[serials.indexOf(step?.serial ?? -1)]
+}
+
 /**
  * Returns the function that finds the step with this number in a run's reports.
  * @throws UserError `bad-option` if no debugger is attached
  */
 export async function createStepLocator(number: number): Promise<StepLocator> {
   await requireInspector('checkCluster')
-  const { findStepSerial } = await import('../../traces/drawing/cluster-log.ts')
+  const [{ findStepSerial }, { describeExchange }] = await Promise.all([
+    import('../../traces/drawing/cluster-log.ts'),
+    import('../../traces/steering/server-requests.ts'),
+  ])
   return (simulator) => {
     const serial = findStepSerial(simulator, number)
     const logged = simulator.log?.steps.find((one) => one.serial === serial)
     const { node, atMs, text, received, lost, sent, outputs, state } = logged as LoggedStep
     const step = { number, node, atMs, text: text || (lost ? 'a message is lost' : 'a message arrives'), message: received ?? lost }
-    return { serial, breakpoint: { number, locals: { step, expected: { state, sent, outputs } } } }
+    const exchange = received?.segment?.exchange
+    const locals = { step, expected: { state, sent, outputs }, ...(exchange && { request: describeExchange(exchange) }) }
+    return { serial, breakpoint: { number, locals }, isAtWaiter: exchange !== undefined && hasWaiter(exchange) }
   }
 }

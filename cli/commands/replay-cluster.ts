@@ -1,7 +1,7 @@
 /** `counterpoint replay --on` with the options of `checkCluster`: searches near a protocol's trace, or repeats the run of a replay string. */
 
 import { findFamilyDriver, skipProperties } from '../../api/clusters/description.ts'
-import { createClusterError, createStepLocator, drawHtmlReport } from '../../api/clusters/drawing.ts'
+import { createClusterError, createStepLocator, drawHtmlReport, findStaleStep } from '../../api/clusters/drawing.ts'
 import { repeatRun, replayProtocolTrace } from '../../api/clusters/nearby-replay.ts'
 import type { FailedRun } from '../../cluster/failed-run.ts'
 import { decodePlan } from '../../cluster/replay-string.ts'
@@ -129,7 +129,8 @@ async function runAndReport(
     ...driverOptions(pick(flags, ['skipProperty'])),
     ['--replay', replay ?? undefined],
   ]
-  const debug = replay === null ? '' : commandLines([{ what: 'debug', command: `${commandText('replay', [], repeat)} --break-at STEP` }])
+  const step = (failed && (await findStaleStep(failed))) ?? 'STEP'
+  const debug = replay === null ? '' : commandLines([{ what: 'debug', command: `${commandText('replay', [], repeat)} --break-at ${step}` }])
   const formatText = (): string =>
     `${report === null ? '' : `${report}\n\n`}${renderLines([...headline, ...requirement], printing.colour)}${caveatsText(caveats, printing)}${debug}`
   const save = async (): Promise<void> => {

@@ -17,6 +17,8 @@ export interface ClusterViolation {
   readonly cause?: unknown
   /** Present if the run never settled. It lists the requests that had long been waiting for a response, if the run has a log. */
   readonly unanswered?: readonly LoggedRequest[]
+  /** The period of the call whose result a level of `consistency` forbids. It is the whole run if no single call is to blame. */
+  readonly callMs?: readonly [start: number, end: number]
   /** Further lines for the report. */
   readonly evidence?: () => string
 }

@@ -15,9 +15,9 @@ const keywords = new Set('select from where and or not null as in is on by order
 
 /** Returns lines of text, which are none if no replica has served an old state and no commit was lost. */
 export function describeReplication(simulator: ClusterSimulator): string[] {
-  const { staleReads = [], losses = [] } = simulator.log ?? {}
+  const { losses = [] } = simulator.log ?? {}
   const causes = [
-    ...selectReads(staleReads).map(({ read, commit }) => ({ atMs: read.atMs, lines: describeRead(read, commit, simulator) })),
+    ...selectStaleReads(simulator).map(({ read, commit }) => ({ atMs: read.atMs, lines: describeRead(read, commit, simulator) })),
     ...losses.slice(-limits.losses).map((loss) => ({ atMs: loss.atMs, lines: describeLoss(loss, simulator) })),
   ]
   return sortBy(causes, ({ atMs }) => atMs).flatMap(({ lines }) => lines.map(visible))
@@ -25,10 +25,13 @@ export function describeReplication(simulator: ClusterSimulator): string[] {
 
 /**
  * Returns the latest reads that share a name or value with a commit that they have missed, each with the commit that shares most. If no
- * read does, as when a view hides the table, it returns the last one.
+ * read does, as when a view hides the table, it returns the last one. If the violation blames a call, the reads within that come alone.
  */
-function selectReads(reads: readonly StaleRead[]): { read: StaleRead; commit: LoggedCommit }[] {
-  const pairs = reads
+export function selectStaleReads({ log, violation }: ClusterSimulator): { read: StaleRead; commit: LoggedCommit }[] {
+  const { staleReads = [] } = log ?? {}
+  const [startMs = 0, endMs = Number.POSITIVE_INFINITY] = violation?.callMs ?? []
+  const blamed = staleReads.filter(({ atMs }) => startMs <= atMs && atMs <= endMs)
+  const pairs = (blamed.length > 0 ? blamed : staleReads)
     .filter(({ exchange }) => exchange.reply !== undefined)
     .slice(-limits.candidates)
     .reverse()

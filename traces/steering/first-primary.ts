@@ -33,7 +33,7 @@ interface AcceptedWrite extends Opening {
 /** The times to settle that are tried, from none to about a minute. */
 const settleTimesMs: readonly number[] = [0, ...ids(10).map((i) => 125 * 2 ** i)]
 /** The most messages and timers while the nodes settle or serve a write. It ends endless activity. */
-const maxSteps = 3000
+const defaultMaxSteps = 3000
 
 /** Returns `undefined` if no node accepts a write. */
 export async function findOpening(rehearse: Rehearse, write: WriteCall): Promise<Opening | undefined> {
@@ -57,13 +57,19 @@ export async function findOpening(rehearse: Rehearse, write: WriteCall): Promise
 /**
  * Lets `ms` pass, while every message arrives at once and the timers fire in order. Returns `false` if that takes too many steps.
  * @param isDone is asked after each step, with any message that it has delivered, and ends the wait early
+ * @param limits `isHeld` selects the messages that stay in flight
  */
-export async function settle(steering: Steering, ms: number, isDone?: (delivered: HeldMessage | undefined) => boolean): Promise<boolean> {
+export async function settle(
+  steering: Steering,
+  ms: number,
+  isDone?: (delivered: HeldMessage | undefined) => boolean,
+  { isHeld, maxSteps = defaultMaxSteps }: { readonly isHeld?: (message: HeldMessage) => boolean; readonly maxSteps?: number } = {},
+): Promise<boolean> {
   const { simulator } = steering
   const endMs = simulator.nowMs + ms
   const dueOf = (node: number): number => steering.peekTimer(node)?.dueMs ?? Number.POSITIVE_INFINITY
   for (let left = maxSteps; left > 0 && !simulator.isOver; left--) {
-    const [message] = steering.pending
+    const message = steering.pending.find((one) => !isHeld?.(one))
     const node = sortBy(ids(simulator.plan.nodes), dueOf)[0] as number
     if (message !== undefined) await steering.deliver(message)
     else if (ms > 0 && dueOf(node) < endMs) await steering.advance(node, 1)

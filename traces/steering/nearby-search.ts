@@ -24,6 +24,8 @@ import type { Opening, Rehearse } from './first-primary.ts'
 export interface TraceGuide {
   /** The number of nodes that the trace needs. */
   readonly nodes: number
+  /** The default number of runs near the trace, if it is not the usual one. */
+  readonly runs?: number
   /** Whether a node crashes in the trace. */
   readonly hasCrash: boolean
   /** The names of the properties that test the guarantee which the trace violates, best first. */
@@ -214,7 +216,7 @@ async function searchNearTrace(
   search: ClusterSearch,
 ): Promise<NearbyPass | { readonly failed: FailedRun; readonly runs: number }> {
   const factor = guide.event === undefined ? 1 : extents.forced
-  const { seed = 1, latencyMs = 10, runs: maxRuns = factor * budget.runs } = options
+  const { seed = 1, latencyMs = 10, runs: maxRuns = guide.runs ?? factor * budget.runs } = options
   const maxEvents = options.runs === undefined ? factor * budget.events : Number.POSITIVE_INFINITY
   const { tested, untested } = search.concludeSteering()
   const focus = guide.properties.find((name) => tested.includes(name) || untested.has(name))

@@ -5,7 +5,7 @@ import { badOption } from '../../core/errors.ts'
 import { joinWithAnd, plural } from '../../core/text/quantities.ts'
 import type { TraceDocument } from '../document/format.ts'
 import { guaranteeOfProperty, sessionProperties } from '../replay/guarantees.ts'
-import { findOutsiders } from './cluster-controls.ts'
+import { findOutsiders, type SteeredCluster } from './cluster-controls.ts'
 import { findDecisiveEvent, forceEvent } from './decisive-events.ts'
 import { findOpening, type WriteCall } from './first-primary.ts'
 import type { TraceGuide } from './nearby-search.ts'
@@ -25,28 +25,10 @@ const synonyms: Readonly<Record<string, string>> = { add: 'write', append: 'writ
 export function createProtocolGuide(trace: TraceDocument, options: AnyClusterOptions, name: string): TraceGuide {
   const script = (planners[trace.model] as (trace: TraceDocument) => Script)(trace)
   const { phases, nodes, clientCall } = script
-  const consistency = resolveConsistency(options)
-  const levels = listLevels(trace)
-  const remedy = describeRemedy(trace, levels)
-  const checked = listOwnProperties(options)
-  if (checked.length === 0) throw badOption(`${name}: nothing says what the nodes guarantee; ${remedy}`)
-  const calls = summarizeCalls(options)
-  const roleOf = (f: string): string => (calls.some((call) => call.name === synonyms[f]) ? f : (synonyms[f] ?? f))
-  const callers = new Map(calls.map((call) => [roleOf(call.name), call.nodes]))
-  const names = new Map(calls.map((call) => [roleOf(call.name), call.name]))
   const needed = [...new Set(phases.flatMap((phase) => (phase.kind === 'call' && !phase.isOptional ? [phase.name] : [])))]
-  const missing = needed.filter((f) => !names.has(f))
-  const requiredCalls = needed.flatMap((f) => names.get(f) ?? [])
-  // A level says nothing about calls that its specification leaves out.
-  const isSpecified = requiredCalls.every((f) => f === 'failover' || Object.hasOwn(consistency?.spec.operations ?? {}, f))
-  const omission =
-    missing.length > 0
-      ? `the trace needs the ${missing.length > 1 ? 'calls' : 'call'} ${joinWithAnd(missing)}; add ${missing.length > 1 ? 'them' : 'it'} to calls`
-      : findMissingClients(trace, script, callers, consistency?.levels.includes('linearizable') === true)
+  const { guide, callers, names } = describeGuarantee(trace, options, name, needed)
+  const isLinearizable = resolveConsistency(options)?.levels.includes('linearizable') === true
   const losesDisk = trace.steps.some(({ action }) => action === 'loseDisk')
-  const ownNames = [trace.property, ...(losses.includes(trace.property) ? ['durability', 'durable'] : [])]
-  const isUnclaimed =
-    options.consistency !== undefined && levels.length > 0 && ![...ownNames, ...levels].some((one) => checked.includes(one))
   const write: WriteCall = {
     name: names.get('write') ?? 'write',
     nodes: callers.get('write') ?? [],
@@ -54,17 +36,15 @@ export function createProtocolGuide(trace: TraceDocument, options: AnyClusterOpt
   }
   const event = findDecisiveEvent(trace, script)
   return {
+    ...guide,
     // The clients of a master may be programs without an entry, which do not count.
     nodes: clientCall !== undefined && options.programs !== undefined ? 1 : nodes,
     hasCrash: phases.some(({ kind }) => kind === 'crash'),
-    properties: [...ownNames, ...(isSpecified ? levels : [])],
-    remedy,
-    requiredCalls,
-    omission: isUnclaimed ? `${levels[0]} is not among consistency.levels` : omission,
+    omission: guide.omission ?? findMissingClients(trace, script, callers, isLinearizable),
     obstacle: losesDisk
       ? 'the trace needs a node that loses its disk, which checkCluster does not simulate; replay it on a node driver'
       : undefined,
-    isOutOfScope: losesDisk || isUnclaimed,
+    isOutOfScope: losesDisk || guide.isOutOfScope,
     event: event.text,
     findOpening: script.hasPrimary && names.has('write') ? (rehearse) => findOpening(rehearse, write) : undefined,
     async steer(steering, { history }, { faults }, random, { style, attempt, opening }) {
@@ -74,6 +54,45 @@ export function createProtocolGuide(trace: TraceDocument, options: AnyClusterOpt
       return undefined
     },
   }
+}
+
+/** The relation of a trace's property and calls to those of the options. */
+interface Guarantee extends Pick<SteeredCluster, 'callers' | 'names'> {
+  readonly guide: Pick<TraceGuide, 'properties' | 'remedy' | 'requiredCalls' | 'omission'> & { readonly isOutOfScope: boolean }
+}
+
+/**
+ * @param needed the calls that the trace makes
+ * @throws UserError `bad-option` if the options check no property
+ */
+export function describeGuarantee(trace: TraceDocument, options: AnyClusterOptions, name: string, needed: readonly string[]): Guarantee {
+  const levels = listLevels(trace)
+  const remedy = describeRemedy(trace, levels)
+  const checked = listOwnProperties(options)
+  if (checked.length === 0) throw badOption(`${name}: nothing says what the nodes guarantee; ${remedy}`)
+  const calls = summarizeCalls(options)
+  const roleOf = (f: string): string => (calls.some((call) => call.name === synonyms[f]) ? f : (synonyms[f] ?? f))
+  const callers = new Map(calls.map((call) => [roleOf(call.name), call.nodes]))
+  const names = new Map(calls.map((call) => [roleOf(call.name), call.name]))
+  const missing = needed.filter((f) => !names.has(f))
+  const requiredCalls = needed.flatMap((f) => names.get(f) ?? [])
+  // A level says nothing about calls that its specification leaves out.
+  const isSpecified = requiredCalls.every((f) => f === 'failover' || Object.hasOwn(resolveConsistency(options)?.spec.operations ?? {}, f))
+  const omission =
+    missing.length > 0
+      ? `the trace needs the ${missing.length > 1 ? 'calls' : 'call'} ${joinWithAnd(missing)}; add ${missing.length > 1 ? 'them' : 'it'} to calls`
+      : undefined
+  const ownNames = [trace.property, ...(losses.includes(trace.property) ? ['durability', 'durable'] : [])]
+  const isUnclaimed =
+    options.consistency !== undefined && levels.length > 0 && ![...ownNames, ...levels].some((one) => checked.includes(one))
+  const guide = {
+    properties: [...ownNames, ...(isSpecified ? levels : [])],
+    remedy,
+    requiredCalls,
+    omission: isUnclaimed ? `${levels[0]} is not among consistency.levels` : omission,
+    isOutOfScope: isUnclaimed,
+  }
+  return { guide, callers, names }
 }
 
 /** Returns the names of the properties and levels that the options list, which excludes those of `raft`. */

@@ -187,7 +187,7 @@ function findExchange({ segments }: HeldMessage): LoggedExchange | undefined {
   return segments[0]?.exchange
 }
 
-function describeExchange({ request, reply, [sourceLine]: line }: LoggedExchange): ExecutedRequest {
+export function describeExchange({ request, reply, [sourceLine]: line }: LoggedExchange): ExecutedRequest {
   const shorten = (text: string): string => clip(redact(text), maxShownLength)
   return {
     text: shorten(request.shown),
