@@ -67,8 +67,8 @@ const isWriting = process.env['TRANSCRIPTS'] === 'write'
  * never compared.
  */
 function isRun({ command }: Transcript): boolean {
-  // tutorials.servers.test.ts compares this one, since it needs a server and a client library.
-  if (command.includes('job-nodes.mjs')) return false
+  // tutorials.servers.test.ts compares these, since they need a server and a client library.
+  if (/job-nodes|comments-cluster/.test(command)) return false
   const [, on] = /^(?:replay|fuzz) .*--on ([\w-]+)(?: |$)/.exec(command) ?? []
   const target = targets.find(({ name }) => name === on)
   if (target !== undefined) return target.missing() === null && (isWriting || target.isInProcess === true)

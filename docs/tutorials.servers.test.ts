@@ -1,4 +1,4 @@
-/** Follows each tutorial in an empty project that has the build. Only the workers and the guide to locks need a server. docs.test.ts compares their whole transcripts. */
+/** Follows each tutorial in an empty project that has the build. Only the workers and the guides to locks and replicas need a server. docs.test.ts compares the other transcripts. */
 
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -14,7 +14,7 @@ import { applyDiffs, type CodeBlock, readCodeBlocks, replaceInFile, saveFiles } 
 /** A reader's project, which starts with the files that the tutorial's code fences name. */
 class TutorialProject {
   readonly blocks: readonly CodeBlock[]
-  readonly #folder: string = createProject(['@electric-sql/pglite', 'fast-check', 'ioredis', 'pg', 'tsx'])
+  readonly #folder: string = createProject(['@electric-sql/pglite', 'drizzle-orm', 'fast-check', 'ioredis', 'pg', 'tsx'])
 
   /** @param page the page's path in docs/ */
   constructor(page: string) {
@@ -88,9 +88,9 @@ function createProject(dependencies: readonly string[]): string {
   return folder
 }
 
-/** Lists the rows of a tutorial's table of expressions and their values in the debugger. */
+/** Lists the rows of a page's table of expressions and their values in the debugger. */
 function listVariables(page: string): RegExpExecArray[] {
-  return [...readFileSync(join(import.meta.dirname, 'tutorial', page), 'utf8').matchAll(/^\| `(.*)` \| `'?(.*?)'?` \|$/gm)]
+  return [...readFileSync(join(import.meta.dirname, page), 'utf8').matchAll(/^\| `(.*)` \| `'?(.*?)'?` \|$/gm)]
 }
 
 function trimLines(text: string): string {
@@ -186,7 +186,7 @@ const tutorials: Readonly<Record<string, (project: TutorialProject) => Promise<v
     expect(project.runSection('Replay the counterexample', 1)).toContain('✗ reproduced')
 
     const command = project.readBlock('Stop at the bug').trim().split(' ').slice(1)
-    const variables = listVariables('first-replay.md')
+    const variables = listVariables('tutorial/first-replay.md')
     expect(variables).toHaveLength(5)
     const debugged = await debugProcess([binary, ...command], project.pathOf('.'), async ({ evaluate, stepInto }) => {
       for (const [, expression = '', value] of variables) expect(String(await evaluate(expression))).toBe(value)
@@ -226,7 +226,7 @@ const tutorials: Readonly<Record<string, (project: TutorialProject) => Promise<v
     project.compareTranscripts('Replay the counterexample', 1)
 
     const command = project.readBlock('Stop at the bug').trim().split(' ').slice(1)
-    const variables = listVariables('first-workers.md')
+    const variables = listVariables('tutorial/first-workers.md')
     expect(variables).toHaveLength(3)
     const debugged = await debugProcess([binary, ...command], project.pathOf('.'), async ({ evaluate, stepInto }) => {
       for (const [, expression = '', value] of variables) expect(String(await evaluate(expression))).toBe(value)
@@ -287,6 +287,42 @@ it.skipIf(redisSkipNote !== '')(`the guide to locks gives the answers that it st
   )
   project.runSection(deposed, 0, 0)
 })
+
+it.skipIf(postgresSkipNote !== '')(
+  `the guide to replicas stops at its stale read, and passes after its fixes${postgresSkipNote}`,
+  async () => {
+    const page = 'how-to/test-replica-lag.md'
+    const project = new TutorialProject(page)
+    for (const { file = '', text } of project.listBlocks('Describe the application'))
+      expect(text).toBe(readFileSync(join(root, 'examples/replicas', file), 'utf8'))
+    // The default time limit is too short for a loaded machine.
+    replaceInFile(project.pathOf('comments-cluster.mjs'), /^ {2}consistency:/m, '  runs: 40,\n  consistency:')
+    project.runSection('Check the design', 1)
+    project.compareTranscripts('Replay the counterexample', 1)
+
+    const command = project.readBlock('Stop at the stale read').trim().split(' ').slice(1)
+    const variables = listVariables(page)
+    expect(variables).toHaveLength(2)
+    const debugged = await debugProcess([binary, ...command], project.pathOf('.'), async ({ evaluate, stepInto }) => {
+      for (const [, expression = '', value] of variables) expect(String(await evaluate(expression))).toBe(value)
+      await stepInto('comments.mjs')
+      expect(await evaluate('typeof listComments')).toBe('function')
+    })
+    expect(debugged).toMatchObject({ status: 1, pauses: 1, stdout: expect.stringContaining(`${command.slice(-2).join(' ')}\n`) })
+    expect(project.runTests(1)).toContain('lacked commit')
+
+    applyDiffs(project.listBlocks('Fix the stale read'), project.pathOf('comments.mjs'))
+    expect(project.runSection('Fix the stale read', 0)).toContain('✓ prevented')
+    project.runTests(0)
+
+    expect(project.runSection('Fail over', 1, 1)).toContain(project.readBlock('Fail over', 1))
+    applyDiffs(project.listBlocks('Fail over'), project.pathOf('comments.test.mjs'))
+    expect(project.runTests(1)).toContain('the failover of db')
+    applyDiffs(project.listBlocks('Fix the lost write'), project.pathOf('comments.mjs'))
+    expect(project.runCommand('replay lost-write.json --on comments-cluster.mjs', 0)).toContain('✓ prevented')
+    project.runTests(0)
+  },
+)
 
 it('the guide to replicated services reproduces the bug of its Raft library, whose nodes load their own modules', () => {
   const project = new TutorialProject('how-to/test-nodes.md')

@@ -33,6 +33,8 @@ export function findLocationOf(model: Model): string | undefined {
   return protocol === undefined ? undefined : `${protocol}.md#${model.name}`
 }
 
+const replicaGuide = 'To run a stale read or a lost write on your own application, see [Test replica lag](../how-to/test-replica-lag.md).'
+
 /**
  * Returns the page of a core protocol as Markdown. It leaves the constants, the details of the scope and the sources of bugs to `list`.
  * @param example the known bug to illustrate, with its diagram
@@ -45,6 +47,7 @@ export function modelPage(model: Model, example: Example, models: readonly Model
     `Source: ${sentence(model.source)}`,
     ...(model.spec.questions?.examples ?? []).map(({ question, answer, command }) => `**${question}** ${answer}\n\n${code(command)}`),
     describeEditableCopy(model.name),
+    ...(model.name === 'replication' ? [replicaGuide] : []),
     '## Scope',
     listOmissions(model),
     `\`counterpoint list ${model.name} --verbose\` gives the reason for each omission, what the model covers, its constants, and the source of each known bug.`,
