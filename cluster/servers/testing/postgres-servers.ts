@@ -49,7 +49,12 @@ export async function runSql(url: string, sql: string): Promise<Untyped[]> {
   return (await client.query(sql).finally(() => client.end())).rows
 }
 
+/** Makes each commit take a minute to reach the replica of `callOnce`. */
+export const longLag: PlannedFault = { kind: 'lag', node: 1, atMs: 1, durationMs: 1e8, effects: 0, lagMs: 0, links: 'all', offset: 0, direction: 'both', rate: 1, amountMs: 60_000 }
+
 interface RunSettings {
+  /** The options of a replica of the database, if it has one. */
+  readonly replica?: ClusterProgram
   readonly seed?: number
   readonly faults?: readonly PlannedFault[]
 }
@@ -59,7 +64,7 @@ export async function callOnce(
   entry: string,
   db: ClusterProgram,
   run: (node: Untyped) => Promise<unknown>,
-  { seed = 1, faults = [] }: RunSettings = {},
+  { seed = 1, faults = [], replica }: RunSettings = {},
 ): Promise<Untyped> {
   let outcome: Untyped
   const main = async (node: Untyped) => {
@@ -68,10 +73,11 @@ export async function callOnce(
       (error) => ({ error }),
     )
   }
-  const options = { programs: { app: { entry }, db }, calls: { main }, eventually: { returns: () => outcome !== undefined }, settleMs: 1e9 }
+  const programs = { app: { entry }, db, ...(replica && { replica: { ...replica, replicaOf: 'db' } }) }
+  const options = { programs, calls: { main }, eventually: { returns: () => outcome !== undefined }, settleMs: 1e9 }
   await checkPlan(options, {
     seed,
-    nodes: 2,
+    nodes: Object.keys(programs).length,
     latencyMs: 1,
     quietMs: 1,
     steps: [{ kind: 'call', name: 'main', node: 0, atMs: 10, value: 1 }, ...faults],
