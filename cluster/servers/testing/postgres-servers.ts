@@ -55,6 +55,7 @@ export const longLag: PlannedFault = { kind: 'lag', node: 1, atMs: 1, durationMs
 interface RunSettings {
   /** The options of a replica of the database, if it has one. */
   readonly replica?: ClusterProgram
+  readonly loseUnsyncedWrites?: boolean
   readonly seed?: number
   readonly faults?: readonly PlannedFault[]
 }
@@ -64,7 +65,7 @@ export async function callOnce(
   entry: string,
   db: ClusterProgram,
   run: (node: Untyped) => Promise<unknown>,
-  { seed = 1, faults = [], replica }: RunSettings = {},
+  { seed = 1, faults = [], replica, loseUnsyncedWrites = false }: RunSettings = {},
 ): Promise<Untyped> {
   let outcome: Untyped
   const main = async (node: Untyped) => {
@@ -74,7 +75,7 @@ export async function callOnce(
     )
   }
   const programs = { app: { entry }, db, ...(replica && { replica: { ...replica, replicaOf: 'db' } }) }
-  const options = { programs, calls: { main }, eventually: { returns: () => outcome !== undefined }, settleMs: 1e9 }
+  const options = { programs, loseUnsyncedWrites, calls: { main }, eventually: { returns: () => outcome !== undefined }, settleMs: 1e9 }
   await checkPlan(options, {
     seed,
     nodes: Object.keys(programs).length,

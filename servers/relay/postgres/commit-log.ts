@@ -42,7 +42,6 @@ export class CommitLog {
   #untaken: RelayCommit[] = []
   /** The latest positions that no snapshot may precede, that the disk has, and that every replica has received. */
   #marks = { floor: 0, synced: 0, received: 0 }
-  #receivesAtOnce = false
 
   /** @param nodes the primary, and then its replicas */
   constructor(options: PostgresRelayOptions, databases: ScratchDatabases, nodes: readonly PostgresNode[]) {
@@ -66,13 +65,11 @@ export class CommitLog {
     return Math.min(this.#head, ...this.#replicas.map(({ position }) => position))
   }
 
-  /** @param receivesAtOnce whether the replicas seem to lag in applying commits, and not in receiving them. Each fools other tests of lag. */
-  async reset(receivesAtOnce: boolean): Promise<void> {
+  async reset(): Promise<void> {
     for (const map of [this.#announced, this.#awaited, this.#published]) map.clear()
     this.#entries = [{ dateMs: this.#options.preparedAtMs }]
     this.#untaken = []
     this.#marks = { floor: 0, synced: 0, received: 0 }
-    this.#receivesAtOnce = receivesAtOnce
     for (const { snapshots } of this.#databases.copies) await snapshots.release()
   }
 
@@ -151,7 +148,6 @@ export class CommitLog {
     const own: Record<(typeof primaryGauges)[number], number> = { inserted: this.#head, flushed }
     const others = this.#replicas.flatMap(({ number, position, lagMs, isUp }) => {
       const gauges: Record<(typeof replicaGauges)[number], number> = {
-        sent: this.#receivesAtOnce ? flushed : Math.max(position, received),
         kept: Math.max(position, received),
         applied: position,
         applied_us: Math.floor(1000 * (this.#entries[position] as Entry).dateMs),

@@ -113,7 +113,7 @@ class PostgresRelay implements Relay, SessionHost {
     this.#lastPid = firstPid
     const restore = async (): Promise<void> => {
       await this.#endSessions()
-      await this.#log?.reset(this.#random.chance(0.5))
+      await this.#log?.reset()
       for (const copy of this.#databases.copies) await copy.reset()
       for (const node of this.#nodes) node.reset()
       this.#noteCommit('unknown')

@@ -16,13 +16,13 @@ export const relaySettings = 'set synchronous_commit = off; set counterpoint.is_
 
 /** The numbers that the primary and each replica publish. -1 stands for null. */
 export const primaryGauges = ['inserted', 'flushed'] as const
-export const replicaGauges = ['sent', 'kept', 'applied', 'applied_us', 'lag_us', 'is_up'] as const
+export const replicaGauges = ['kept', 'applied', 'applied_us', 'lag_us', 'is_up'] as const
 
 /** The first LSN, and the size of a commit in the log, which is that of a small real one. */
 const [firstLsn, commitBytes] = [0x1000000, 256]
 const replica = "nullif(real_current_setting('counterpoint.replica', true), '')"
 const isRelay = "real_current_setting('counterpoint.is_relay', true) is not null"
-const readGauge = (name: string, node: string = "''"): string => `nullif(pg_sequence_last_value('counterpoint.${name}' || ${node}), -1)`
+const readGauge = (name: string, node: string = "''"): string => `nullif(pg_sequence_last_value(to_regclass('counterpoint.${name}' || ${node})), -1)`
 const readLsn = (name: string, node?: string): string => `counterpoint.format_lsn(${commitBytes} * ${readGauge(name, node)})`
 
 /** Returns the statement that fails on a replica, with an SQLSTATE and a message. */
@@ -39,6 +39,9 @@ export function writeReplicationCatalog(hosts: readonly string[] | undefined, se
   const elapsedLsn = 'counterpoint.format_lsn((1000 * extract(epoch from clock_timestamp() - pg_postmaster_start_time()))::int8)'
   const ownLsn = (gauge: string): string =>
     `counterpoint.refuse('55000', 'recovery is in progress'); select ${hosts === undefined ? elapsedLsn : `coalesce(${readLsn(gauge)}, counterpoint.format_lsn(0))`}`
+  // A replica may lag in receiving commits or in applying them. The first fools a query that compares both positions, and the second any other.
+  const receivedLsn = `case when ${replica} is not null and current_query() ~* 'receive_lsn' and current_query() !~* 'replay_lsn'
+    then ${readLsn('flushed')} else ${readLsn('kept', replica)} end`
   return `
     ${gauges.map((name) => `create sequence counterpoint.${name} minvalue -1; grant all on counterpoint.${name} to public;`).join('\n')}
     create function counterpoint.format_lsn(int8) returns pg_lsn language sql
@@ -49,7 +52,7 @@ export function writeReplicationCatalog(hosts: readonly string[] | undefined, se
     ${replace('pg_current_wal_insert_lsn()', 'pg_lsn', ownLsn('inserted'))}
     ${replace('pg_current_wal_lsn()', 'pg_lsn', ownLsn('flushed'))}
     ${replace('pg_current_wal_flush_lsn()', 'pg_lsn', 'pg_current_wal_lsn()')}
-    ${replace('pg_last_wal_receive_lsn()', 'pg_lsn', readLsn('sent', replica))}
+    ${replace('pg_last_wal_receive_lsn()', 'pg_lsn', receivedLsn)}
     ${replace('pg_last_wal_replay_lsn()', 'pg_lsn', readLsn('applied', replica))}
     ${replace('pg_last_xact_replay_timestamp()', 'timestamptz', `'epoch'::timestamptz + ${readGauge('applied_us', replica)} * interval '1 us'`)}
     ${writeSenders(hosts ?? [])}
@@ -64,7 +67,7 @@ function writeSenders(hosts: readonly string[]): string {
       from unnest(array[${hosts.map(quoteLiteral)}]::text[]) with ordinality replica (host, number),
       jsonb_populate_record(null::counterpoint.senders, jsonb_build_object('pid', number, 'usename', 'postgres', 'application_name', host)
         || case when not pg_has_role('pg_read_all_stats', 'usage') then '{}' else jsonb_build_object('state', 'streaming', 'client_hostname', host,
-          'sent_lsn', ${readLsn('sent', 'number')}, 'write_lsn', ${readLsn('kept', 'number')}, 'flush_lsn', ${readLsn('kept', 'number')},
+          'sent_lsn', ${readLsn('flushed')}, 'write_lsn', ${readLsn('kept', 'number')}, 'flush_lsn', ${readLsn('kept', 'number')},
           'replay_lsn', ${readLsn('applied', 'number')}, 'write_lag', ${lag}, 'flush_lag', ${lag}, 'replay_lag', ${lag},
           'sync_priority', 0, 'sync_state', 'async') end) shown
       where ${replica} is null and ${readGauge('is_up', 'number')} = 1;`
