@@ -7,17 +7,16 @@ import type { Untyped } from '../disk.ts'
 import { callOnce, describeVersions, runSql } from './testing/postgres-servers.ts'
 
 const file = join(import.meta.dirname, 'testing/postgres-scenarios.mjs')
-const { scenarios, privateScenarios, schema, roles } = await import(file)
-const titles = [...Object.keys(scenarios), ...Object.keys(privateScenarios)]
+const { scenarios, schema, roles } = await import(file)
+const titles = Object.keys(scenarios)
 const toJson = (result: Promise<unknown>) => result.then((value) => JSON.parse(JSON.stringify(value)), String)
-const runScenario = (module: Untyped, title: string, url: string) =>
-  toJson((module.scenarios[title] ?? module.privateScenarios[title])(url))
+const runScenario = (module: Untyped, title: string, url: string) => toJson(module.scenarios[title](url))
 
 /** Runs each scenario in a database of its own. A check takes only as many as the server has connections for. */
 async function runRelayed(server: string, seed: number): Promise<Record<string, unknown>> {
   const results: Record<string, unknown> = {}
   const isPrivate = server === 'postgres'
-  for (const some of chunk(isPrivate ? titles : Object.keys(scenarios), 40)) {
+  for (const some of chunk(titles, 40)) {
     const run = async (node: Untyped) => {
       for (const [i, title] of some.entries()) results[title] = await runScenario(node, title, `postgres://postgres@db/db${i}`)
     }
@@ -37,7 +36,7 @@ describeVersions((locate, version) => {
         await runSql(locate(), `create database direct${i}${suffix}`)
         await runSql(url + suffix, schema)
       }
-      results[title] = await runScenario({ scenarios, privateScenarios }, title, url)
+      results[title] = await runScenario({ scenarios }, title, url)
     }
     return results
   })
@@ -57,7 +56,7 @@ describeVersions((locate, version) => {
         relayed = await runRelayed(kind === 'a private' ? 'postgres' : locate(), seed)
       }, 600_000)
 
-      it.each(kind === 'a private' ? titles : Object.keys(scenarios))('gives the results of a direct connection for %s', (title) => {
+      it.each(titles)('gives the results of a direct connection for %s', (title) => {
         expect(String(direct?.[title])).not.toMatch(/^\w*error: /i)
         expect(relayed?.[title]).toEqual(direct?.[title])
       })

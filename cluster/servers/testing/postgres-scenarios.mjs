@@ -89,6 +89,22 @@ async function usePostgresJs(sql) {
   return results
 }
 
+/** Returns a scenario in which one commit wakes several statements. Each gets the ID of a row of its own. */
+const wokenTogether = (count, createQuery, setUp = '') =>
+  withClients(async (a, b, c, d) => {
+    const clients = [b, c, d].slice(0, count)
+    await a.query(`create function renumber(int) returns int language plpgsql as $$ declare result int; begin
+      insert into item values (10 + $1, 0); ${renumber('$1')} into result; return result; end $$`)
+    for (const client of clients) await client.query(setUp)
+    await a.query('begin; update item set n = 1')
+    const waiters = []
+    for (const [i, client] of clients.entries()) waiters.push(await block(a, client, ...createQuery(i + 1)))
+    await a.query('select; commit')
+    return [await Promise.all(waiters.map(({ result }) => result)), await Promise.all(clients.map((client) => sendAll(client, 'select 1')))]
+  })
+const renumber = (id) => `update item set n = (select max(n) + 10 from item) where id = ${id} returning n`
+const lockRow = (id) => `select n, (select max(n) from item) from item where id = ${id} for update`
+
 export const scenarios = {
   'types, parameters, named statements and errors': withClients(async (a) => [
     await settle(
@@ -559,14 +575,18 @@ export const scenarios = {
       return tx.select().from(item).orderBy(item.id).for('update')
     })
   }),
-}
 
-/** The scenarios that need a private server, whose backends can be suspended. */
-export const privateScenarios = {
-  'two waiters that keep their old snapshots': withClients(async (a, b, c) => {
-    await a.query('begin; update item set n = 1')
-    const renumber = (id) => `update item set n = (select max(n) + 10 from item) where id = ${id} returning n`
+  'two waiters that keep their old snapshots': wokenTogether(2, (id) => [renumber(id)]),
+  'three waiters that keep their old snapshots': wokenTogether(3, (id) => [renumber('$1'), [id]]),
+  'waiters that keep their old snapshots in a function': wokenTogether(2, (id) => [`select renumber(${id})`]),
+  'waiters that keep their old snapshots in SELECT FOR UPDATE': wokenTogether(3, (id) => (id < 3 ? [lockRow(id)] : [lockRow('$1'), [id]])),
+  'waiters that keep their old snapshots in transactions': wokenTogether(3, (id) => [[renumber, lockRow, renumber][id - 1](id)], 'begin'),
+
+  'a waiter whose snapshot precedes a commit that does not wake it': withClients(async (a, b, c, d) => {
+    await a.query('begin; update item set n = 1 where id < 3')
     const waiters = [await block(a, b, renumber(1)), await block(a, c, renumber(2))]
+    await d.query('update item set n = 100 where id = 3')
+    await a.query('select')
     await a.query('commit')
     return Promise.all(waiters.map(({ result }) => result))
   }),

@@ -32,6 +32,11 @@ export function createQuery(sql: string): Exchange {
   return createExchange(encodeMessage('Q', `${sql}\0`))
 }
 
+/** Returns the messages of the extended protocol that do the work of a Query with one statement, up to the Sync. */
+export function encodeExtendedQuery(sql: string): PostgresMessage[] {
+  return [encodeMessage('P', `\0${sql}\0\0\0`), encodeMessage('B', Buffer.alloc(8)), encodeMessage('D', 'P\0'), encodeMessage('E', Buffer.alloc(5))]
+}
+
 export class ServerLink {
   readonly pid: number
   /** The messages that answer nothing: notifications, and the error with which the server ends a connection. */

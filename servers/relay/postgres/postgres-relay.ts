@@ -6,7 +6,8 @@
  * statement is *suspended*, and those that have got their locks are resumed one by one.
  *
  * The processes of a user's server are out of reach. There, a statement that would be woken together with another is *parked*: it is
- * cancelled and undone, and runs again whenever a session that has held it up moves on. To its client, that is a delay.
+ * cancelled and undone, and at once sent again up to the last gate before that lock, so that it keeps its snapshot; see gates.ts. It goes on
+ * when the lock changes hands. One without a gate is sent again only then, which to its client is a delay.
  *
  * The sessions of replicas run on the same databases, in earlier snapshots; see commit-log.ts and standby-transaction.ts.
  *
@@ -26,7 +27,7 @@ import { type PostgresRelayOptions, ScratchDatabases } from './scratch-database.
 import { PostgresSession, type SessionError, type SessionHost, type Signal } from './session.ts'
 import { analyzeStandbyStatement } from './standby-statements.ts'
 import { analyzeStatement } from './statements.ts'
-import { UndoPoint } from './undo-point.ts'
+import { type AwaitedLock, findAwaitedLock, isStillClaimed, UndoPoint } from './undo-point.ts'
 import { formatInterruption, type StatementError, sleepLockKey } from './virtual-catalog.ts'
 import { formatSessionsSetting } from './virtual-sessions.ts'
 
@@ -43,8 +44,8 @@ interface Wait extends Blockage {
   readonly sleeps: number
   /** Cancels the timer that ends the sleep or looks for a deadlock. */
   readonly cancel: () => void
-  /** It is absent if the statement waits on the server. A parked statement is `due` once a blocker may have released its lock. */
-  parking?: 'parked' | 'due' | undefined
+  /** It is absent if the statement waits on the server. A parked statement is due once a blocker may have released its lock. */
+  parking?: { readonly lock: AwaitedLock; isDue: boolean } | undefined
 }
 
 /** @throws UserError `bad-option` if the server cannot be used, or `prepare` fails */
@@ -224,7 +225,7 @@ class PostgresRelay implements Relay, SessionHost {
       if (this.#backends.mayRun) await this.#publishTime()
       const signal = this.#signals.shift()
       if (signal !== undefined) await this.#deliver(signal)
-      else if (session !== undefined) await this.#execute(session, session.queue.shift() as PostgresRequest | 'close')
+      else if (session !== undefined) await (this.#waits.has(session) ? this.#reviewParked(session) : this.#execute(session))
     }
     // A listener has received its notifications once it has answered a later message.
     const listeners = this.#mayHaveNotified ? [...this.#sessions].filter(({ isListening, isIdle }) => isListening && isIdle) : []
@@ -277,7 +278,7 @@ class PostgresRelay implements Relay, SessionHost {
   async #interrupt(session: PostgresSession, reason: StatementError): Promise<void> {
     await this.#publishTime()
     // Only a statement that waits on the server can catch the error.
-    if (this.#waits.get(session)?.parking !== undefined) await this.#executeBatch(session, session.queue.shift() as MessageBatch, false)
+    if (this.#waits.get(session)?.parking !== undefined) await this.#unpark(session, false)
     if (!this.#waits.has(session)) return
     await this.#cancel([session], reason)
     this.#endWait(session)
@@ -298,12 +299,13 @@ class PostgresRelay implements Relay, SessionHost {
 
   /** Parked statements have arrived before any other that is ready. */
   #findReady(): PostgresSession | undefined {
-    for (const [session, { parking }] of this.#waits) if (parking === 'due') return session
+    for (const [session, { parking }] of this.#waits) if (parking?.isDue) return session
     for (const session of this.#sessions) if (session.queue.length > 0 && !session.isRunning && !this.#waits.has(session)) return session
     return undefined
   }
 
-  async #execute(session: PostgresSession, request: PostgresRequest | 'close'): Promise<void> {
+  async #execute(session: PostgresSession): Promise<void> {
+    const request = session.queue.shift() as PostgresRequest | 'close'
     if (request === 'close') return this.#closeSession(session)
     if (request.kind === 'batch') return this.#executeBatch(session, request, !this.#databases.server.isPrivate && !session.node.isReplica)
     if (request.kind === 'encryption') return session.write(Buffer.from('N'))
@@ -343,7 +345,6 @@ class PostgresRelay implements Relay, SessionHost {
 
   async #executeBatch(session: PostgresSession, batch: MessageBatch, mayPark: boolean): Promise<void> {
     const { control } = session.database
-    const link = session.link as ServerLink
     for (const { statement } of batch.executed) {
       if (statement.forbidden !== undefined)
         throw this.#refuse(`sent ${statement.forbidden}, which would reach beyond the scratch database; move it to prepare`)
@@ -357,33 +358,64 @@ class PostgresRelay implements Relay, SessionHost {
     if (!isReplica && batch.mentions(({ takesSnapshot }) => takesSnapshot)) this.#log?.applyAwaited()
     await this.#log?.publish(session.database)
     await this.clockWatch.checkRequest(batch, control)
-    const others = [...this.#sessions].filter((other) => other !== session)
-    const rivals = mayPark ? others.filter((other) => other.isRunning && this.#waits.get(other)?.isAsleep === false) : []
-    const undoPoint = rivals.length > 0 ? new UndoPoint(control, link.pid) : undefined
-    await undoPoint?.save()
-    const earlier = this.#waits.get(session)
-    if (earlier !== undefined) earlier.parking = undefined
     const { mentions } = this.#databases
-    session.begin(batch, {
-      mayUndo: undoPoint !== undefined,
-      watchesCommits: !isReplica && (this.#options.observe !== undefined || others.some(({ isListening }) => isListening)),
-      commitMs: isReplica || clock.isSteered ? 0 : this.#commitMs,
-      mayStoreTimeout: mentions.timeouts,
-      mayBeUnlogged: mentions.unlogged,
-      listSessions: mentions.sessions ? () => this.#listSessions(session.node) : undefined,
-    })
+    const isHeard = [...this.#sessions].some((other) => other !== session && other.isListening)
+    await this.#proceed(session, mayPark, (mayUndo) =>
+      session.begin(batch, {
+        mayUndo,
+        watchesCommits: !isReplica && (this.#options.observe !== undefined || isHeard),
+        commitMs: isReplica || clock.isSteered ? 0 : this.#commitMs,
+        mayStoreTimeout: mentions.timeouts,
+        mayBeUnlogged: mentions.unlogged,
+        listSessions: mentions.sessions ? () => this.#listSessions(session.node) : undefined,
+      }),
+    )
+  }
+
+  /**
+   * Lets a session's statement run, and parks it if it then waits to be woken together with another.
+   * @param release sends the statement, or opens its gate
+   */
+  async #proceed(session: PostgresSession, mayPark: boolean, release: (mayUndo: boolean) => unknown): Promise<void> {
+    const { control } = session.database
+    const { pid } = session.link as ServerLink
+    const others = [...this.#sessions].filter((other) => other !== session)
+    const waitsOnServer = (other: PostgresSession): boolean => this.#waits.get(other)?.isAsleep === false && !this.#waits.get(other)?.parking
+    const rivals = mayPark ? others.filter(waitsOnServer) : []
+    const undoPoint = rivals.length > 0 ? new UndoPoint(control, pid) : undefined
+    await undoPoint?.save()
+    await release(undoPoint !== undefined)
     await this.#review(others.some(({ mayHoldLocks }) => mayHoldLocks) ? pollMs.likely : pollMs.unlikely)
     const wait = this.#waits.get(session)
     // The second statement that wants a row waits for the first, which lets it go as soon as it wakes.
     const sharesWakeUp = (rival: PostgresSession): boolean =>
       this.#waits.has(rival) &&
-      [rival.link?.pid, ...(this.#waits.get(rival)?.blockers ?? [])].some((pid) => wait?.blockers.includes(pid as number))
+      [rival.link?.pid, ...(this.#waits.get(rival)?.blockers ?? [])].some((blocker) => wait?.blockers.includes(blocker as number))
     if (wait === undefined || !session.isUndoable || !rivals.some(sharesWakeUp) || !(await undoPoint?.revert(session.firstTransaction)))
       return
+    const lock = await findAwaitedLock(control, pid)
+    const returnToGate = session.planReturn(lock.followsSnapshot)
     await this.#cancel([session])
     session.undo()
+    wait.parking = { lock, isDue: false }
     await this.#review(pollMs.likely)
-    wait.parking = 'parked'
+    if (returnToGate === undefined) return
+    returnToGate()
+    await this.#review(pollMs.likely)
+    // A statement that depends on random numbers may take another path.
+    if (!session.isAtGate) wait.parking = undefined
+  }
+
+  async #reviewParked(session: PostgresSession): Promise<void> {
+    const parking = this.#waits.get(session)?.parking as NonNullable<Wait['parking']>
+    parking.isDue = false
+    if (!(await isStillClaimed(session.database.control, parking.lock))) await this.#unpark(session, true)
+  }
+
+  #unpark(session: PostgresSession, mayPark: boolean): Promise<void> {
+    ;(this.#waits.get(session) as Wait).parking = undefined
+    if (session.isRunning) return this.#proceed(session, mayPark, () => this.#endSleep(session))
+    return this.#executeBatch(session, session.queue.shift() as MessageBatch, mayPark)
   }
 
   #listSessions(node: PostgresNode): string {
@@ -393,7 +425,7 @@ class PostgresRelay implements Relay, SessionHost {
 
   /** Lets the parked statements that a session has held up try again. */
   #unparkBehind({ link }: PostgresSession): void {
-    for (const wait of this.#waits.values()) if (wait.parking && wait.blockers.includes(link?.pid as number)) wait.parking = 'due'
+    for (const { parking, blockers } of this.#waits.values()) if (parking && blockers.includes(link?.pid as number)) parking.isDue = true
   }
 
   /** Waits until the server is quiet. Then answers the statements that have ended, and starts the timers of those that wait. */
@@ -442,11 +474,12 @@ class PostgresRelay implements Relay, SessionHost {
     const { sleepsMs } = session
     const { blockers, isAsleep, applicationName } = blockage
     const earlier = this.#waits.get(session)
+    if (earlier?.parking && session.isAtGate) return
     if (earlier?.sleeps === sleepsMs.length && String(earlier.blockers) === String(blockers)) return
     earlier?.cancel()
     this.#unparkBehind(session)
     const cancel = isAsleep
-      ? session.node.clock.startTimer(sleepsMs.at(-1) as number, 'of pg_sleep', () => this.#guard(this.#wake(session)))
+      ? session.node.clock.startTimer(sleepsMs.at(-1) || 0, 'of pg_sleep', () => this.#guard(this.#wake(session)))
       : session.node.clock.startTimer(deadlockTimeoutMs, 'of deadlock_timeout', () => this.#breakDeadlock(session))
     this.#waits.set(session, { ...blockage, sleeps: sleepsMs.length, cancel })
     if (earlier === undefined || earlier.isAsleep || isAsleep) session.beginWait(isAsleep ? undefined : applicationName)
@@ -458,14 +491,18 @@ class PostgresRelay implements Relay, SessionHost {
     this.#waits.delete(session)
   }
 
-  /** The sleeper gets the lock as it is released, so the second call returns only once it is awake. */
   async #wake(session: PostgresSession): Promise<void> {
+    await this.#endSleep(session)
+    await this.#review(pollMs.likely)
+    await this.#settle()
+  }
+
+  /** The sleeper gets the lock as it is released, so the second call returns only once it is awake. */
+  async #endSleep(session: PostgresSession): Promise<void> {
     const key = `${sleepLockKey}, ${session.link?.pid}`
     session.endedSleeps++
     await this.#publishTime()
     await session.database.control.query(`select pg_advisory_unlock(${key}), pg_advisory_lock(${key})`)
-    await this.#review(pollMs.likely)
-    await this.#settle()
   }
 
   /** Fails a statement if it waits for itself through others. */

@@ -4,15 +4,14 @@
  * The setting `counterpoint.replica` holds the number of the replica on which a transaction runs. The positions are in sequences, since a
  * snapshot does not hide those, and a statement that waits sees them change.
  */
+import { isRelay, writeHiddenTrigger } from './hidden-triggers.ts'
 import { quoteLiteral } from './rewrite.ts'
-import { isUserSchema, replace, sleepLockKey } from './virtual-catalog.ts'
+import { replace, sleepLockKey } from './virtual-catalog.ts'
 
 /** Begins the notice that precedes a commit. The transaction's ID, a table that it has changed, and its `synchronous_commit` follow. */
 export const commitNotice = 'counterpoint commits '
 /** Stands for the table in that notice if older snapshots do not outlast the change, as with `TRUNCATE` or a change of the schema. */
 export const wholeDatabase = '0'
-/** Makes a connection of the relay's commit quickly, and without that notice. */
-export const relaySettings = 'set synchronous_commit = off; set counterpoint.is_relay = on'
 
 /** The numbers that the primary and each replica publish. -1 stands for null. */
 export const primaryGauges = ['inserted', 'flushed'] as const
@@ -21,7 +20,8 @@ export const replicaGauges = ['kept', 'applied', 'applied_us', 'lag_us', 'is_up'
 /** The first LSN, and the size of a commit in the log, which is that of a small real one. */
 const [firstLsn, commitBytes] = [0x1000000, 256]
 const replica = "nullif(real_current_setting('counterpoint.replica', true), '')"
-const isRelay = "real_current_setting('counterpoint.is_relay', true) is not null"
+const loggedTables = "relkind = 'r' and relpersistence = 'p'"
+const noteWrite = `when (not ${isRelay}) execute function counterpoint.note_write()`
 const readGauge = (name: string, node: string = "''"): string => `nullif(pg_sequence_last_value(to_regclass('counterpoint.${name}' || ${node})), -1)`
 const readLsn = (name: string, node?: string): string => `counterpoint.format_lsn(${commitBytes} * ${readGauge(name, node)})`
 
@@ -123,28 +123,14 @@ export const watchCommitsScript: string = `
     insert into counterpoint.writes values (id);
     return null;
   end $f$;
-  create function counterpoint.watch_tables() returns void language plpgsql as $f$
-  declare id regclass;
-  begin
-    for id in select c.oid from pg_class c join pg_namespace n on n.oid = relnamespace where relkind = 'r' and relpersistence = 'p' and ${isUserSchema}
-      and not exists (select from pg_trigger where tgrelid = c.oid and tgname = 'counterpoint_write')
-    loop
-      execute format($s$create trigger counterpoint_write after insert or update or delete on %s for each row when (not ${isRelay}) execute function counterpoint.note_write();
-        create trigger counterpoint_truncate after truncate on %1$s when (not ${isRelay}) execute function counterpoint.note_write()$s$, id);
-    end loop;
-    -- The update of pg_class makes all sessions read the triggers again.
-    with hidden as (update pg_trigger set tgisinternal = true, tgenabled = 'A' where tgname in ('counterpoint_write', 'counterpoint_truncate') and tgenabled <> 'A' returning tgrelid)
-      update pg_class set relhastriggers = true where oid in (table hidden);
-  end $f$;
-  select counterpoint.watch_tables();
+  ${writeHiddenTrigger('write', loggedTables, `after insert or update or delete on %s for each row ${noteWrite}`)}
+  ${writeHiddenTrigger('truncate', loggedTables, `after truncate on %s ${noteWrite}`)}
   create function counterpoint.note_schema_write() returns event_trigger language plpgsql security definer as $f$ begin
     if ${isRelay} then return; end if;
     if tg_event = 'sql_drop' then perform from pg_event_trigger_dropped_objects() where not is_temporary;
     else perform from pg_event_trigger_ddl_commands() where schema_name is distinct from 'pg_temp';
     end if;
-    if not found then return; end if;
-    insert into counterpoint.writes values (${wholeDatabase});
-    if tg_event <> 'sql_drop' and tg_tag <> 'CREATE TRIGGER' then perform counterpoint.watch_tables(); end if;
+    if found then insert into counterpoint.writes values (${wholeDatabase}); end if;
   end $f$;
   create event trigger counterpoint_write on ddl_command_end execute function counterpoint.note_schema_write();
   create event trigger counterpoint_write_drop on sql_drop execute function counterpoint.note_schema_write();

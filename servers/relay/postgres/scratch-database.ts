@@ -7,12 +7,14 @@ import { thrownText } from '../../../core/errors.ts'
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { redactCause } from '../../../core/redact-error.ts'
 import type { RelayOptions } from '../relay.ts'
+import { gatesScript } from './gates.ts'
+import { relaySettings } from './hidden-triggers.ts'
 import { ServerLink } from './link.ts'
 import { emptyUnloggedScript } from './lost-rows.ts'
 import { PostgresObserver } from './observer.ts'
 import { PrepareProxy } from './prepare-proxy.ts'
 import { findRealTime, moveRealTimestamps } from './real-times.ts'
-import { relaySettings, watchCommitsScript, writeReplicationCatalog } from './replication-catalog.ts'
+import { watchCommitsScript, writeReplicationCatalog } from './replication-catalog.ts'
 import { quoteLiteral, rewriteCode, rewriteSql } from './rewrite.ts'
 import { restoreRowsQuery, saveRowsScript } from './saved-rows.ts'
 import { ScratchServer } from './scratch-server.ts'
@@ -80,7 +82,9 @@ export class ScratchDatabases {
     const hosts = this.#options.replicas.map(({ host }) => host)
     await client.query(writeReplicationCatalog(this.keepsLog ? hosts : undefined, server.version))
     await this.#prepare(client)
-    if (this.keepsLog) await client.query(`${relaySettings}; ${watchCommitsScript}`)
+    await client.query(relaySettings)
+    if (this.keepsLog) await client.query(watchCommitsScript)
+    if (!server.isPrivate) await client.query(gatesScript)
     await client.query(saveRowsScript)
     await client.query(restoreRowsQuery)
     await client.end()

@@ -3,6 +3,7 @@
 import { decodeResults, encodeMessage, joinMessages, type PostgresMessage } from '../../wire/postgres-messages.ts'
 import type { RelayClient } from '../relay.ts'
 import type { ClockWatch } from './clock-watch.ts'
+import { addBindGate, type Gate, gateCountReset, gateNotice, hasBindGate, removeBindGate } from './gates.ts'
 import { createExchange, createFlushedExchange, createQuery, type Exchange, type ServerLink, syncMessage } from './link.ts'
 import type { PostgresNode } from './postgres-node.ts'
 import { describeNotification, describeReply, type MessageBatch, type PostgresRequest } from './requests.ts'
@@ -50,6 +51,8 @@ const undoQuery = 'rollback to counterpoint; release counterpoint'
 interface AttemptPlan {
   /** Whether it may have to be undone, because another statement is waiting. */
   readonly mayUndo: boolean
+  /** The gate at which it stops. */
+  readonly gate?: Gate
   /** Whether the relay needs to know if anything has been committed. */
   readonly watchesCommits: boolean
   /** The time that a statement outside a transaction takes to commit, or 0; see slow-commit.ts. */
@@ -169,6 +172,10 @@ export class PostgresSession {
     return this.sleepsMs.length > this.endedSleeps
   }
 
+  get isAtGate(): boolean {
+    return this.hasAnnouncedSleep && Number.isNaN(this.sleepsMs.at(-1))
+  }
+
   /** Returns the signals that the running statement has sent since the last call. */
   takeSignals(): Signal[] {
     return this.takeNotices(signalNotice).map((text) => ({ action: text.split(' ')[0] as string, pid: Number(text.split(' ')[1]) }))
@@ -204,6 +211,7 @@ export class PostgresSession {
       ...(this.#prelude.length > 0 && { state: 'idle', application_name: this.#settings.applicationName }),
       ...(isActive && { state: 'active' }),
       ...(this.hasAnnouncedSleep && { wait_event_type: 'Timeout', wait_event: 'PgSleep' }),
+      ...(this.isAtGate && { wait_event_type: 'Lock', wait_event: 'transactionid' }),
     }
   }
 
@@ -258,7 +266,8 @@ export class PostgresSession {
   begin(batch: MessageBatch, plan: AttemptPlan): void {
     const link = this.link as ServerLink
     const { status } = link
-    const { messages, executed, unnamedParse } = batch
+    const { executed, unnamedParse } = batch
+    const messages = plan.gate === 'bind' ? addBindGate(batch) : batch.messages
     const isReady = this.#phase === 'ready'
     const isFlushed = messages.at(-1)?.type === 'H'
     // A batch that only prepares statements is completed, so that the clock can be set before the one that executes them.
@@ -269,7 +278,7 @@ export class PostgresSession {
     const isRevertible = plan.mayUndo && isWhole && !mentionsAdvisoryLock
     const hasSavepoint = isRevertible && status === 'T' && !batch.mentions(({ fitsSavepoint }) => !fitsSavepoint)
     const isUndoable = hasSavepoint || (isRevertible && status === 'I')
-    const commit = plan.commitMs > 0 && isWhole && status === 'I' ? SlowCommit.plan(batch) : undefined
+    const commit = plan.commitMs > 0 && isWhole && status === 'I' ? SlowCommit.plan(batch, messages) : undefined
     const endsIdle = commit !== undefined || !batch.mentions(({ changesState, isEnd }) => (status === 'I' ? changesState : !isEnd))
     const watch = plan.watchesCommits && isWhole && endsIdle ? createQuery('select txid_current_snapshot()') : undefined
     const numbering = isUndoable && !hasSavepoint && !commit?.isImplicit ? createQuery(transactionQuery) : undefined
@@ -298,7 +307,8 @@ export class PostgresSession {
       times.statement = times.change = this.node.readTime()
       if (status === 'I') times.transaction = times.statement
       const opening = hasSavepoint ? 'savepoint counterpoint' : commit?.isImplicit ? 'begin' : undefined
-      const settings = [formatClockSetting(times.transaction, times.statement, this.pid), plan.listSessions?.(), opening]
+      const gate = typeof plan.gate === 'number' ? plan.gate : isUndoable ? 0 : undefined
+      const settings = [formatClockSetting(times.transaction, times.statement, this.pid, gate), isUndoable && gateCountReset, plan.listSessions?.(), opening]
       if (batch.mentions(({ isControl }) => !isControl)) exchanges.push(createQuery(settings.filter(Boolean).join('; ')))
       if (numbering !== undefined) exchanges.push(numbering)
       if (unnamedParse !== undefined) exchanges.push(createExchange(unnamedParse, syncMessage))
@@ -349,6 +359,16 @@ export class PostgresSession {
     return true
   }
 
+  /**
+   * Returns the function that sends the running batch again after `undo`, up to the last gate that it has passed, if there is one.
+   * @param followsSnapshot see `AwaitedLock`
+   */
+  planReturn(followsSnapshot: boolean): (() => void) | undefined {
+    const { batch, plan } = this.#attempt as Attempt
+    const gate = Number(this.#listNotices(gateNotice).at(-1)) || (followsSnapshot && hasBindGate(batch) ? 'bind' : undefined)
+    return gate === undefined ? undefined : () => this.begin(this.queue.shift() as MessageBatch, { ...plan, gate })
+  }
+
   /** Reverts the running batch, which has been cancelled, and puts it back at the head of the queue. */
   undo(): void {
     const { batch, hasSavepoint } = this.#attempt as Attempt
@@ -365,14 +385,15 @@ export class PostgresSession {
    */
   finish(): string {
     const link = this.link as ServerLink
-    const { batch, exchange, hasSavepoint, hasOwnSync, watch, commit, interruption } = this.#attempt as Attempt
+    const { batch, plan, exchange, hasSavepoint, hasOwnSync, watch, commit, interruption } = this.#attempt as Attempt
     this.#attempt = undefined
     this.#settings.update()
     this.#timesUs.change = Math.max(this.#timesUs.change, Math.floor(1000 * this.node.clock.dateMs))
     const reply = commit?.completeReply() ?? this.#standby?.completeReply(exchange.reply) ?? exchange.reply
-    const messages = reply
+    const shown = reply
       .filter((message) => !isOwnNotice(message) && !(hasOwnSync && message.type === 'Z'))
       .map((message) => (interruption === undefined ? message : replaceCancellation(message, interruption)))
+    const messages = plan.gate === 'bind' ? removeBindGate(batch, shown) : shown
     const last = reply.at(-1)?.type
     if (last !== undefined) this.#phase = ({ Z: 'ready', E: 'failed', G: 'copying' } as const)[last] ?? 'open'
     if (hasSavepoint && link.status === 'T') link.send([createQuery('release counterpoint')])

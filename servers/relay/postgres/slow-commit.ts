@@ -8,18 +8,11 @@
  * protocol too. One with several statements is a transaction block, and loses its `COMMIT` instead.
  */
 import { encodeMessage, type PostgresMessage } from '../../wire/postgres-messages.ts'
-import { createExchange, createFlushedExchange, createQuery, type Exchange, syncMessage } from './link.ts'
+import { createExchange, createFlushedExchange, createQuery, type Exchange, encodeExtendedQuery, syncMessage } from './link.ts'
 import type { MessageBatch } from './requests.ts'
 
 const probeQuery = 'select where pg_catalog.txid_current_if_assigned() is not null'
-const [bind, describe, execute, flush] = [
-  encodeMessage('B', Buffer.alloc(8)),
-  encodeMessage('D', 'P\0'),
-  encodeMessage('E', Buffer.alloc(5)),
-  encodeMessage('H', ''),
-]
-const encodeParse = (sql: string): PostgresMessage => encodeMessage('P', `\0${sql}\0\0\0`)
-const probeMessages = [encodeParse(probeQuery), bind, execute, flush]
+const probeMessages = [...encodeExtendedQuery(probeQuery).filter(({ type }) => type !== 'D'), encodeMessage('H', '')]
 
 export class SlowCommit {
   /** The exchange that takes the place of the batch's. */
@@ -34,15 +27,17 @@ export class SlowCommit {
   ending: Exchange | undefined
   readonly #isQuery: boolean
 
-  /** Returns `undefined` if the batch may leave a transaction or a copy open. */
-  static plan(batch: MessageBatch): SlowCommit | undefined {
-    const { messages, executed } = batch
-    const query = messages.length === 1 ? executed[0]?.statement : undefined
+  /**
+   * Returns `undefined` if the batch may leave a transaction or a copy open.
+   * @param messages those that the server gets for it
+   */
+  static plan(batch: MessageBatch, messages: readonly PostgresMessage[]): SlowCommit | undefined {
+    const query = messages.length === 1 ? batch.executed[0]?.statement : undefined
     if (query?.uncommitted !== undefined) return new SlowCommit(createQuery(query.uncommitted), true, createQuery(probeQuery))
     if (batch.mentions(({ changesState }) => changesState) || (query === undefined && messages.at(-1)?.type !== 'S')) return undefined
     if (query?.isSingle === false)
       return query.rewritten.includes(';') ? new SlowCommit(createExchange(...messages), true, createQuery(probeQuery), true) : undefined
-    const own = query === undefined ? messages.slice(0, -1) : [encodeParse(query.rewritten), bind, describe, execute]
+    const own = query === undefined ? messages.slice(0, -1) : encodeExtendedQuery(query.rewritten)
     return new SlowCommit(createFlushedExchange([...own, ...probeMessages]), query !== undefined)
   }
 

@@ -10,6 +10,8 @@ export interface Statement {
   readonly forbidden: string | undefined
   /** Whether it is one statement without parameters, which the extended protocol can send too. */
   readonly isSingle: boolean
+  /** Whether it is one statement that returns rows, and is no utility command. */
+  readonly isQuery: boolean
   /** Whether it is only `BEGIN`, `COMMIT` or `ROLLBACK`. */
   readonly isControl: boolean
   /** Whether it is only `COMMIT` or `ROLLBACK`, without a savepoint or a chain, so that the session is idle afterwards. */
@@ -88,6 +90,7 @@ export function analyzeStatement(sql: string): Statement {
     rewritten,
     forbidden: pieces.flatMap((piece) => forbiddenCommands.exec(piece)?.[1]?.toUpperCase().replace(/\s+/g, ' ') ?? [])[0],
     isSingle: verbs.length === 1 && !/\$\d/.test(code),
+    isQuery: /^(?:select|with|table|values)$/.test(verbs.join()),
     isControl: /^\s*(begin|commit|rollback)\b[^;]*;?\s*$/i.test(code),
     isEnd: /^\s*(commit|rollback)[\s;]*$/i.test(code),
     changesState: verbs.some((verb) => stateVerbs.test(verb)),

@@ -33,9 +33,12 @@ export function formatInterruption(reason: StatementError): string {
   return `select setval('counterpoint.interruption', ${Object.keys(statementErrors).indexOf(reason) + 1})`
 }
 
-/** Returns the statement that sets a session's clock. The times are in microseconds. */
-export function formatClockSetting(transactionUs: number, statementUs: number, pid = 0): string {
-  return `set counterpoint.clock = '${formatTime(transactionUs)} ${formatTime(statementUs)} ${pid}'`
+/**
+ * Returns the statement that sets a session's clock. The times are in microseconds.
+ * @param gate see gates.ts
+ */
+export function formatClockSetting(transactionUs: number, statementUs: number, pid = 0, gate?: number): string {
+  return `set counterpoint.clock = '${formatTime(transactionUs)} ${formatTime(statementUs)} ${pid} ${gate ?? ''}'`
 }
 
 export function formatTime(us: number): string {

@@ -14,8 +14,8 @@ export interface SessionActivity {
   readonly query: string
   readonly state?: 'active' | 'idle'
   readonly application_name?: string
-  readonly wait_event_type?: 'Timeout'
-  readonly wait_event?: 'PgSleep'
+  readonly wait_event_type?: 'Timeout' | 'Lock'
+  readonly wait_event?: 'PgSleep' | 'transactionid'
   readonly backend_start: string
   readonly xact_start: string | null
   readonly query_start: string | null
