@@ -8,7 +8,7 @@ import { postgresPrograms } from '../../servers/postgres/postgres-server.ts'
 import type { Untyped } from '../disk.ts'
 import { createProject } from '../testing/project.ts'
 
-const header = "const [primary, replica] = ['db', 'replica'].map((host) => `postgres://app@${host}/app`), { READS_PRIMARY } = process.env"
+const header = "const [primary, replica] = ['postgres://app@db/app', 'postgres://app@replica/app'], { READS_PRIMARY } = process.env"
 const programs = {
   Drizzle: `import { eq } from 'drizzle-orm'
     import { drizzle } from 'drizzle-orm/node-postgres'

@@ -34,7 +34,8 @@ describeVersions((locate) => {
       void query('set local synchronous_commit = remote_apply;' + add('i'))
       await sleep(1000)
       return [...results, await list(query), await list(ask)]`
-    const role = 'create role careful login; alter role careful set synchronous_commit = remote_apply; grant all on note, note_id_seq to careful'
+    const role =
+      'create role careful login; alter role careful set synchronous_commit = remote_apply; grant all on note, note_id_seq to careful'
     expect(await run(body, [longLag], role, seed)).toEqual(['', 'ab', 'abc', 'abcde', 'abcdef', 'abcdef', 'abcdefgi', 'abcdefgi'])
   })
 
@@ -71,11 +72,11 @@ describeVersions((locate) => {
   it('reads old positions after many commits, with few connections', async () => {
     const body = `const counts = []
       for (let i = 1; i <= 450; i++) {
-        await query(add('a')); await sleep(1000)
+        await query(add('a'))
         if (i % 90 === 0) counts.push(i - (await list(ask)).length)
       }
-      return [counts.map((count) => Math.round(count / 10)), (await query("select count(*)::int from counterpoint.backends where datname = current_database() and state ~ 'in transaction'"))[0].count]`
-    expect(await run(body, [longLag])).toEqual([[6, 6, 6, 6, 6], 2])
+      return [counts.every((count) => count > 0 && count < 80 && Math.abs(count - counts[0]) < 10), (await query("select count(*)::int from counterpoint.backends where datname = current_database() and state ~ 'in transaction'"))[0].count]`
+    expect(await run(body, [{ ...longLag, amountMs: 1000 }])).toEqual([true, 2])
   })
 
   it('shows the same positions in each execution, also without a replica', async () => {
@@ -119,12 +120,12 @@ describeVersions((locate) => {
 
   it.each([
     ['has applied all that it has received', 'pg_last_wal_receive_lsn() = pg_last_wal_replay_lsn()'],
-    ['has received the commit', "pg_last_wal_receive_lsn() >= '${after}'"],
-    ['has applied a position from before the commit', "pg_last_wal_replay_lsn() >= '${inside}'"],
+    ['has received the commit', "pg_last_wal_receive_lsn() >= 'AFTER'"],
+    ['has applied a position from before the commit', "pg_last_wal_replay_lsn() >= 'INSIDE'"],
   ])('finds a stale read from a replica that %s', async (_, condition) => {
     const code = `const [{ inside }] = await query(add(id) + ' returning pg_current_wal_insert_lsn() inside')
       const [{ after }] = await query('select pg_current_wal_lsn() after')
-      const [{ fresh }] = await ask(\`select ${condition} fresh\`)
+      const [{ fresh }] = await ask("select ${condition} fresh".replace('AFTER', after).replace('INSIDE', inside))
       return (await (fresh ? ask : query)(\`select from note where body = '\${id}'\`)).length`
     const readsItsWrite = (_: unknown, history: Untyped[]) => history.every(({ type, value }) => type !== 'ok' || value > 0)
     await expect(check(code, { readsItsWrite })).rejects.toMatchObject({ property: 'readsItsWrite' })

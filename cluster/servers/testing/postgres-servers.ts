@@ -50,7 +50,19 @@ export async function runSql(url: string, sql: string): Promise<Untyped[]> {
 }
 
 /** Makes each commit take a minute to reach the replica of `callOnce`. */
-export const longLag: PlannedFault = { kind: 'lag', node: 1, atMs: 1, durationMs: 1e8, effects: 0, lagMs: 0, links: 'all', offset: 0, direction: 'both', rate: 1, amountMs: 60_000 }
+export const longLag: PlannedFault = {
+  kind: 'lag',
+  node: 1,
+  atMs: 1,
+  durationMs: 1e8,
+  effects: 0,
+  lagMs: 0,
+  links: 'all',
+  offset: 0,
+  direction: 'both',
+  rate: 1,
+  amountMs: 60_000,
+}
 
 interface RunSettings {
   /** The options of a replica of the database, if it has one. */

@@ -52,7 +52,7 @@ export const scenarios = {
     return [stale, await readAll()]
   },
 
-  'writes': onReplica(
+  writes: onReplica(
     bump,
     { text: 'insert into item (n) values ($1)', values: [1] },
     'with gone as (delete from item returning n) table gone',
@@ -88,9 +88,16 @@ export const scenarios = {
     ...["set default_transaction_isolation = 'serializable'", read, 'reset all', read],
   ),
 
-  'unlogged tables': onReplica('table cache', { text: 'select from cached where n = $1', values: [1] }, 'begin', 'table cache', 'rollback', read),
+  'unlogged tables': onReplica(
+    'table cache',
+    { text: 'select from cached where n = $1', values: [1] },
+    'begin',
+    'table cache',
+    'rollback',
+    read,
+  ),
 
-  'settings': onReplica(
+  settings: onReplica(
     ...["set app.tenant = 'a'", 'show app.tenant', "set app.tenant = 'b'; select 1 / 0", 'show app.tenant'],
     ...['show transaction_read_only', 'show default_transaction_read_only', 'reset all', 'select pg_is_in_recovery()'],
   ),
@@ -129,19 +136,23 @@ export const scenarios = {
     return results
   },
 
-  async 'positions'({ primary, replica, catchUp }) {
+  async positions({ primary, replica, catchUp }) {
     const readLsn = async () => (await primary.query('select pg_current_wal_lsn() lsn')).rows[0].lsn
     await primary.query(`begin; ${bump}`)
     const inside = await readLsn()
     await primary.query('commit')
     const after = await readLsn()
     const compare = async () => [
-      (await replica.query('select pg_last_wal_replay_lsn() >= $1 a, pg_last_wal_receive_lsn() >= pg_last_wal_replay_lsn() b', [after])).rows,
+      (await replica.query('select pg_last_wal_replay_lsn() >= $1 a, pg_last_wal_receive_lsn() >= pg_last_wal_replay_lsn() b', [after]))
+        .rows,
       (await replica.query('select pg_last_xact_replay_timestamp() < now() a, (select count(*) from pg_stat_replication)')).rows,
     ]
     const lagging = [await compare(), (await primary.query('select state, replay_lsn < $1 behind from pg_stat_replication', [after])).rows]
     await catchUp()
-    const own = await primary.query('select pg_wal_lsn_diff($1, $2) > 0 later, pg_last_wal_replay_lsn(), pg_is_in_recovery()', [after, inside])
+    const own = await primary.query('select pg_wal_lsn_diff($1, $2) > 0 later, pg_last_wal_replay_lsn(), pg_is_in_recovery()', [
+      after,
+      inside,
+    ])
     return [lagging, await compare(), own.rows]
   },
 

@@ -52,7 +52,8 @@ export function hasBindGate({ executed, messages }: MessageBatch): boolean {
 
 /** Returns the messages with which such a batch stops at that gate. */
 export function addBindGate({ executed: [only], messages }: MessageBatch): PostgresMessage[] {
-  const extended = only !== undefined && only.bind === undefined ? [...encodeExtendedQuery(only.statement.rewritten), syncMessage] : messages
+  const extended =
+    only !== undefined && only.bind === undefined ? [...encodeExtendedQuery(only.statement.rewritten), syncMessage] : messages
   return extended.flatMap((message) => (message.type === 'E' ? [...stopMessages, message] : message))
 }
 

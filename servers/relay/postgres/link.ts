@@ -34,7 +34,12 @@ export function createQuery(sql: string): Exchange {
 
 /** Returns the messages of the extended protocol that do the work of a Query with one statement, up to the Sync. */
 export function encodeExtendedQuery(sql: string): PostgresMessage[] {
-  return [encodeMessage('P', `\0${sql}\0\0\0`), encodeMessage('B', Buffer.alloc(8)), encodeMessage('D', 'P\0'), encodeMessage('E', Buffer.alloc(5))]
+  return [
+    encodeMessage('P', `\0${sql}\0\0\0`),
+    encodeMessage('B', Buffer.alloc(8)),
+    encodeMessage('D', 'P\0'),
+    encodeMessage('E', Buffer.alloc(5)),
+  ]
 }
 
 export class ServerLink {

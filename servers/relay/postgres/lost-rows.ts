@@ -2,12 +2,13 @@
 import type { Client } from 'pg'
 import { formatImport } from './snapshots.ts'
 
-/** Empties the unlogged tables, and restarts the unlogged sequences. */
+/** Empties the unlogged tables, and restarts the unlogged sequences. `TRUNCATE` could wait for a session of a replica. */
 export const emptyUnloggedScript = `do $$
-  declare tables text := (select string_agg('only ' || oid::regclass, ', ') from pg_class where relpersistence = 'u' and relkind = 'r' and relnamespace <> 'counterpoint'::regnamespace);
+  declare id regclass;
   begin
     set local session_replication_role = replica;
-    if tables is not null then execute 'truncate ' || tables; end if;
+    for id in select oid from pg_class where relpersistence = 'u' and relkind = 'r' and relnamespace <> 'counterpoint'::regnamespace
+    loop execute 'delete from only ' || id; end loop;
     perform setval(seqrelid, seqstart, false) from pg_sequence join pg_class on oid = seqrelid where relpersistence = 'u';
   end $$`
 

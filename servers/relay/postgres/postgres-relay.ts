@@ -380,7 +380,8 @@ class PostgresRelay implements Relay, SessionHost {
     const { control } = session.database
     const { pid } = session.link as ServerLink
     const others = [...this.#sessions].filter((other) => other !== session)
-    const waitsOnServer = (other: PostgresSession): boolean => this.#waits.get(other)?.isAsleep === false && !this.#waits.get(other)?.parking
+    const waitsOnServer = (other: PostgresSession): boolean =>
+      this.#waits.get(other)?.isAsleep === false && !this.#waits.get(other)?.parking
     const rivals = mayPark ? others.filter(waitsOnServer) : []
     const undoPoint = rivals.length > 0 ? new UndoPoint(control, pid) : undefined
     await undoPoint?.save()

@@ -22,7 +22,8 @@ const [firstLsn, commitBytes] = [0x1000000, 256]
 const replica = "nullif(real_current_setting('counterpoint.replica', true), '')"
 const loggedTables = "relkind = 'r' and relpersistence = 'p'"
 const noteWrite = `when (not ${isRelay}) execute function counterpoint.note_write()`
-const readGauge = (name: string, node: string = "''"): string => `nullif(pg_sequence_last_value(to_regclass('counterpoint.${name}' || ${node})), -1)`
+const readGauge = (name: string, node: string = "''"): string =>
+  `nullif(pg_sequence_last_value(to_regclass('counterpoint.${name}' || ${node})), -1)`
 const readLsn = (name: string, node?: string): string => `counterpoint.format_lsn(${commitBytes} * ${readGauge(name, node)})`
 
 /** Returns the statement that fails on a replica, with an SQLSTATE and a message. */

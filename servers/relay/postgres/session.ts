@@ -308,7 +308,12 @@ export class PostgresSession {
       if (status === 'I') times.transaction = times.statement
       const opening = hasSavepoint ? 'savepoint counterpoint' : commit?.isImplicit ? 'begin' : undefined
       const gate = typeof plan.gate === 'number' ? plan.gate : isUndoable ? 0 : undefined
-      const settings = [formatClockSetting(times.transaction, times.statement, this.pid, gate), isUndoable && gateCountReset, plan.listSessions?.(), opening]
+      const settings = [
+        formatClockSetting(times.transaction, times.statement, this.pid, gate),
+        isUndoable && gateCountReset,
+        plan.listSessions?.(),
+        opening,
+      ]
       if (batch.mentions(({ isControl }) => !isControl)) exchanges.push(createQuery(settings.filter(Boolean).join('; ')))
       if (numbering !== undefined) exchanges.push(numbering)
       if (unnamedParse !== undefined) exchanges.push(createExchange(unnamedParse, syncMessage))
