@@ -1,7 +1,7 @@
 /** Tests the replicas of Redis: against a real one whose stream is held back, and under the faults of a cluster. */
 import { createHash } from 'node:crypto'
 import { Redis } from 'ioredis'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { type ClusterProgramOptions, checkCluster } from '../../api/cluster.ts'
 import { redisRemedy } from '../../servers/redis/redis-server.ts'
 import type { Untyped } from '../disk.ts'
@@ -23,7 +23,7 @@ const scenarios: Readonly<Record<string, string>> = {
   pops: `q> & blpop l 0; rpush l a b; r> lrange l 0 -1; lpush l c; apply 1; r> lrange l 0 -1; apply 2; r> lrange l 0 -1`,
   streams: `xadd s 1-1 f v; xgroup create s g 0; xreadgroup group g a streams s >; xack s g 1-1; xadd s 2-1 f v; apply 1; r> xinfo groups s; s> & xread block 0 streams s $; apply 3; r> xpending s g
     r> xread block 20 streams s $; r> xrange s - +; apply 4; r> xpending s g; apply 5; r> xlen s`,
-  writes: `set a 1; apply 1; r> set a 2; r> set; r> del none; r> blpop l 0; r> getex a; r> sort l; r> flushall; r> xgroup create s g $; r> xreadgroup group g a streams s >; r> function flush; r> wait 0 0
+  writes: `set a 1; apply 1; r> set a 2; r> set; r> del none; r> blpop l 0; r> getex a; r> sort l; r> flushall; r> xgroup create s g $; r> xreadgroup group g a streams s >; r> function flush; r> wait 0 0; r> readonly
     r> multi; r> get a; r> incr a; r> exec; incr a; r> multi; r> get a; r> eval "return redis.call('del', 'a')" 0; r> ttl a; r> exec`,
   scripts: `set a 1; function load ${library}; fcall put 1 a; r> fcall see 1 a; apply 2; r> fcall see 1 a; r> fcall_ro see 1 a; r> fcall put 1 a; r> fcall_ro put 1 a; function flush; r> fcall see 1 a
     r> eval "return redis.call('get', 'a')" 0; r> eval "return redis.pcall('set', 'a', 5)" 0; r> eval "redis.call('expire', 'a', 5)" 0; r> eval_ro "return redis.call('del', 'a')" 0
@@ -31,7 +31,7 @@ const scenarios: Readonly<Record<string, string>> = {
     script load "return 7"; apply 16; r> evalsha 59b6ab2fbe0ee4b25733de0f62e6cda4899ef8e9 0; r> fcall see 1 a`,
   messages: `s> subscribe news; publish news 1; eval "redis.call('set', 'a', 1) return redis.call('publish', 'news', 2)" 0; r> publish news own; s> ping; apply 1; s> ping; apply 2; s> ping; s> unsubscribe`,
   watches: `set a 1; watch a; r> get a; multi; incr a; exec; watch a; q> incr a; r> get a; multi; incr a; exec; watch a; r> keys *; q> del a; multi; ping; exec`,
-  waits: `wait 1 0; wait 2 20; wait x 0; wait 1 -1; set a 1; wait 1 20; wait 0 0; multi; wait 1 0; exec; q> set a 1; q> wait 1 20; & wait 1 0; & get a; apply 6`,
+  waits: `wait 1 0; wait 2 20; wait x 0; wait 1 -1; set a 1; wait 1 20; wait 0 0; multi; wait 1 0; exec; eval "return redis.pcall('wait', 2, 0)" 0; q> set a 1; q> wait 1 20; & wait 1 0; & get a; apply 6`,
   failover: `set a 1 ex 1000; rpush l x; set brief 1 px 50; apply 3; del a; rpush l y; set b 1; persist brief; function load ${library}; failover; mget a b; lrange l 0 -1; fcall see 1 a
     eval "return redis.call('ttl', 'a') > 900" 0; sleep 60; get brief; incr a`,
 }
@@ -59,6 +59,18 @@ for (const [product, program] of Object.entries(redisProducts))
       expect(commits, String(replies)).toEqual(['EVAL', 'PFADD', 'XGROUP', 'XGROUP', 'SET', 'RPUSH', 'BLPOP'])
     })
 
+    it("keeps another client's value while a replica reads the key, and in a failover", async () => {
+      const [pair, other] = [await openSimulatedPair(locate(3)), new Redis(locate(3))]
+      onTestFinished(() => other.disconnect())
+      await followScenario(pair, 'set a 1; apply 1; set a 2')
+      await other.set('a', 'theirs')
+      const replies: string[] = []
+      await pair.connect(true, (bytes) => replies.push(String(bytes)))(['get', 'a'], false)
+      await expect(pair.failover()).rejects.toThrow('another client has written the key a')
+      await pair.relay.close()
+      expect([replies, await other.get('a'), await other.dbsize()]).toEqual([['$1\r\n1\r\n'], 'theirs', 1])
+    })
+
     it('answers WAIT without a replica after its timeout', async () => {
       const seen = await runOnNode({ server: locate(2) }, async (node) => {
         const start = Date.now()
@@ -80,6 +92,12 @@ describe.skipIf(redisProducts.Redis === null)(`on a private server${redisProduct
       expect.stringMatching(/role:slave.*master_host:db.*master_link_status:up.*slave_repl_offset:1/),
     ])
     expect(await followScenario(pair, 'stop; wait 1 10; role')).toEqual(['wait 1 10 -> 0', 'role -> ["master",0,[]]'])
+  })
+
+  it('gives a hash that has been large the same order on every server', async () => {
+    const text = `hset h e 1 d 1 c 1 b 1 a ${'x'.repeat(99)}; hset h a 1; apply 2; del h; r> hkeys h; failover; hkeys h`
+    const replies = await followScenario(await openSimulatedPair(undefined), text)
+    expect(replies.slice(-2)).toEqual(['r> hkeys h -> ["a","b","c","d","e"]', 'hkeys h -> ["a","b","c","d","e"]'])
   })
 
   it('refuses WATCH on a replica', async () => {

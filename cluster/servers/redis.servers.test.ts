@@ -181,6 +181,22 @@ for (const product of Object.keys(redisProducts))
       expect(seen).toEqual([['__keyevent@0__:expired', 'a'], 3600, null])
     })
 
+    it.each([
+      ['', 0],
+      ['K', 0],
+      ['Kx', 0],
+      ['Ex', 1],
+    ])('follows a node that sets notify-keyspace-events to "%s"', async (events, count) => {
+      const heard = await runWithClient({ server: locate(3) }, async (redis, { sleep }) => {
+        const [listener, heard]: [Untyped, string[]] = [redis.duplicate(), []]
+        await redis.config('SET', 'notify-keyspace-events', events)
+        await listener.on('message', (_: string, key: string) => heard.push(key)).subscribe('__keyevent@0__:expired')
+        await redis.set('a', 1, 'PX', 100)
+        return sleep(1000).then(() => heard)
+      })
+      expect(heard).toHaveLength(count)
+    })
+
     it('times out a blocked command, and measures the IDs and idle times of a stream, in virtual time', async () => {
       const seen = await runWithClient({ server: locate(0) }, async (redis) => {
         await redis.xgroup('CREATE', 's', 'g', '$', 'MKSTREAM')
@@ -344,6 +360,61 @@ for (const product of Object.keys(redisProducts))
         expect([await other.getdel('theirs'), await other.dbsize()]).toEqual(['1', 0])
       },
     )
+
+    const prepareKeys = async (url: string): Promise<void> => {
+      const redis = new Redis(url)
+      await redis.multi().set('text', 1).rpush('list', 1).sadd('set', 'a').hset('hash', 'f', 1).zadd('zset', 1, 'a').exec()
+      await redis.multi().xadd('stream', '1-1', 'f', 1).set('timed', 1, 'EX', 1000).exec()
+      await redis.quit()
+    }
+
+    it.each([1, 3])("keeps and reports another client's changes to the keys of prepare before run %i of 3", async (run) => {
+      const other = connect(locate(11))
+      let runs = 0
+      const changes = other.multi().set('text', 2).rpush('list', 2).sadd('set', 'b').hset('hash', 'f', 2).zadd('zset', 2, 'a')
+      const beforeRun = () => ++runs === run && changes.xgroup('CREATE', 'stream', 'g', '$').persist('timed').exec()
+      const { warnings } = await collectResults({ server: locate(11), prepare: prepareKeys }, 'async () => {}', { runs: 3, beforeRun })
+      expect(warnings).toEqual([expect.stringContaining('another client has written keys such as')])
+      expect([sortNames(await other.keys('*')), await other.get('text')]).toEqual([
+        ['hash', 'list', 'set', 'stream', 'text', 'timed', 'zset'],
+        '2',
+      ])
+      await other.flushdb()
+    })
+
+    it.each([
+      "incr('text')",
+      "mset('a', 1, 'text', 1)",
+      `eval("redis.call('del', 'text')", 0)`,
+      'flushall()',
+      "multi().del('text').del('text').exec()",
+    ])('refuses %s after another client has changed what the node has written', async (call) => {
+      const other = connect(locate(12))
+      const observe = async (redis: Redis) => (await redis.get('text')) === '5' && other.set('text', 7)
+      const check = collectResults({ server: locate(12), observe }, `(redis) => redis.set('text', 5).then(() => redis.${call})`)
+      await expect(check).rejects.toThrow('another client has written the key text')
+      expect([await other.getdel('text'), await other.dbsize()]).toEqual(['7', 0])
+    })
+
+    it("keeps another client's change to a key of the previous run", async () => {
+      const other = connect(locate(13))
+      let runs = 0
+      const beforeRun = () => ++runs === 2 && other.set('text', 'theirs')
+      const check = collectResults({ server: locate(13), prepare: prepareKeys }, "(redis) => redis.set('text', 5)", { beforeRun })
+      await expect(check).rejects.toThrow('another client has written the key text')
+      expect([await other.getdel('text'), await other.dbsize()]).toEqual(['theirs', 0])
+    })
+
+    it("keeps another client's change to a key that a lost check has left", async () => {
+      const { url, cut } = await createProxy(locate(14))
+      let runs = 0
+      const check = collectResults({ server: url, prepare: prepareKeys }, 'async () => {}', { beforeRun: () => ++runs === 2 && cut() })
+      await expect(check).rejects.toThrow('was lost during the check')
+      const other = connect(locate(14))
+      await other.rpush('list', 2)
+      await expect(runOnNode({ server: locate(14) }, async () => {})).rejects.toThrow('the database has keys that belong to no check')
+      expect([await other.lrange('list', 0, -1), await other.dbsize()]).toEqual([['1', '2'], 1])
+    })
 
     it('ends the check if another client empties the database', async () => {
       const other = connect(locate(0))

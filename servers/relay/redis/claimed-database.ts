@@ -16,6 +16,7 @@ import { ServerSandbox } from '../../server-sandbox.ts'
 import { decodeMessage, encodeValue } from '../../wire/resp.ts'
 import { createLossError, type RelayOptions } from '../relay.ts'
 import {
+  changedSuffix,
   claimScript,
   type LedgerDetail,
   releaseScript,
@@ -138,10 +139,13 @@ export class ClaimedDatabase {
   /** Returns what must precede the writing of keys in its transaction. */
   planReservation(written: readonly string[]): Plan[] {
     const keys = written.filter((key) => !this.#reserved.has(key))
-    const remember = (): void => {
-      if (this.#detail === 'names') for (const key of keys) this.#reserved.add(key)
+    if (keys.length === 0) return []
+    if (this.#detail !== 'names') return [this.planScript(reserveScript, keys)]
+    const finish = (reply: Buffer): Buffer => {
+      for (const key of keys) this.#reserved.add(key)
+      return reply
     }
-    return keys.length === 0 ? [] : [this.planScript(reserveScript, keys, remember)]
+    return [{ request: encodeValue(['sadd', this.owner + changedSuffix, ...keys]), finish }]
   }
 
   /** Returns what must end a transaction that may write. It throws a `UserError` if one of the keys is unowned. */

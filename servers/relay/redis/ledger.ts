@@ -21,6 +21,7 @@ export const absentImage = ''
 /** Stands for the image that `prepare` has left. */
 export const savedImage = 'saved'
 
+export const changedSuffix = ':changed'
 const claim = 'counterpoint:claim'
 
 /**
@@ -28,7 +29,7 @@ const claim = 'counterpoint:claim'
  * write. It returns false if the key is unowned, and throws in a script that may not write.
  */
 export const ledgerFunctions: string = `
-local saved, changed, digests, touched = owner .. ':saved', owner .. ':changed', owner .. ':digests', owner .. ':touched'
+local saved, changed, digests, touched = owner .. ':saved', owner .. '${changedSuffix}', owner .. ':digests', owner .. ':touched'
 local function isOwn(key) return call('hexists', saved, key) == 1 or call('sismember', changed, key) == 1 end
 -- The first byte of a dump is its format, and these are the formats of a hash without times.
 local function hasFieldTimes(key) return call('type', key).ok == 'hash' and not call('dump', key):find('^[\\4\\16]') end

@@ -72,8 +72,12 @@ export abstract class RedisNode implements RelayNode, ReplicationMember, ScriptH
     this.#options = options
   }
 
-  /** It must precede every other method. */
-  async open(): Promise<void> {
+  /**
+   * It must precede every other method.
+   * @param clock serves until the first `start`
+   */
+  async open(clock: RelayClock): Promise<void> {
+    this.clock = clock
     this.server = {
       sessions: new Set(),
       scripts: new Map(),
@@ -83,9 +87,7 @@ export abstract class RedisNode implements RelayNode, ReplicationMember, ScriptH
     }
     if (this.#options.observe === undefined) return
     const streams = new StreamServer((client) => this.accept(client, 'observe'))
-    this.#observedMs = Number.NEGATIVE_INFINITY
     this.#observer = { streams, client: await streams.createClient() }
-    this.#observedMs = undefined
   }
 
   async reset(seed: number): Promise<void> {
@@ -403,7 +405,8 @@ export abstract class RedisNode implements RelayNode, ReplicationMember, ScriptH
       const written = access === 'read' ? undefined : plan.written
       return { ...plan, words, written, finish: (reply) => restoreType(session, request, plan.finish(reply) as Buffer) }
     }
-    if (access === 'none' && !/^(xinfo|command)$/.test(name)) return { finish: () => this.#answerLocally(session, request) }
+    if (access === 'none' && !/^(xinfo|command|readonly|readwrite)$/.test(name))
+      return { finish: () => this.#answerLocally(session, request) }
     if (access === 'write' && session.owner === 'observe') throw this.refuse(session, name.toUpperCase())
     const written = access === 'write' ? await this.database.listKeys(name, args) : undefined
     const finish = (reply: Buffer): Buffer => {

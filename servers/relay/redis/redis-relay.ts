@@ -19,9 +19,7 @@ export async function openRedisRelay(options: RedisRelayOptions): Promise<Relay>
     const replicas: RedisReplica[] = []
     const primary = new RedisPrimary(options, database, replicas)
     replicas.push(...options.replicas.map((one) => new RedisReplica(one, database, primary)))
-    for (const node of [primary, ...replicas]) await node.open()
-    await runPrepare(options, primary)
-    await primary.save()
+    await prepareNodes(options, primary, replicas)
     return createRelay(options.context, database, primary, replicas)
   } catch (error) {
     await database.close().catch(() => {})
@@ -29,16 +27,18 @@ export async function openRedisRelay(options: RedisRelayOptions): Promise<Relay>
   }
 }
 
-async function runPrepare(options: RedisRelayOptions, primary: RedisPrimary): Promise<void> {
-  const { prepare } = options
-  if (prepare === undefined) return
+/** Opens the nodes, and runs `prepare` on the primary. The date stands still for that, but its timers are real. */
+async function prepareNodes(options: RedisRelayOptions, primary: RedisPrimary, replicas: readonly RedisReplica[]): Promise<void> {
+  const { context, prepare, preparedAtMs, runPrepare } = options
   const streams = new StreamServer((client) => primary.accept(client, 'prepare'))
   const startTimer: RelayClock['startTimer'] = (delayMs, _text, fire) => {
     const timer = setTimeout(() => streams.enqueue(fire), delayMs).unref()
     return () => clearTimeout(timer)
   }
-  await primary.start({ dateMs: options.preparedAtMs, startTimer })
-  await streams.runOption(`${options.context}.prepare`, () => streams.listenDuring((url) => options.runPrepare(() => prepare(url))))
+  for (const node of [primary, ...replicas]) await node.open({ dateMs: preparedAtMs, startTimer })
+  if (prepare !== undefined)
+    await streams.runOption(`${context}.prepare`, () => streams.listenDuring((url) => runPrepare(() => prepare(url))))
+  await primary.save()
 }
 
 function createRelay(context: string, database: ClaimedDatabase, primary: RedisPrimary, replicas: readonly RedisReplica[]): Relay {
