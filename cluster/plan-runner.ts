@@ -189,7 +189,7 @@ export class PlanRunner {
     this.#hooks.onExecution()
     await (mode.prepare ?? beforeRun)?.()
     const limits = { maxEvents, settleMs, leastBoundMs: this.#leastBoundMs }
-    const simulator = new ClusterSimulator(plan, { ...limits, roles: host.roles, canRepeat: true, ...mode })
+    const simulator = new ClusterSimulator(plan, { ...limits, roles: host.roles, accept: options.accept, canRepeat: true, ...mode })
     await host.beginRun?.(simulator)
     // Let any other code in the process finish its microtasks, which would otherwise run as a node.
     await nextTurn()

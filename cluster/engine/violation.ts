@@ -6,8 +6,8 @@ export interface ClusterViolation {
   /** The property's explanation, or an empty string if it gave none. */
   readonly message: string
   /**
-   * Present if the violation is a *finding*, which the search looks past, and which `accept` can list by this name. It ends only a run that
-   * is steered, or whose `focus` it is.
+   * Present if the violation is a *finding*, which the search looks past, and which `accept` can list by this name. It ends only a run whose
+   * `focus` it is, and a steered run unless it is accepted.
    */
   readonly finding?: string
   /** The time that the property has set for its own recovery, if it has. */
@@ -21,4 +21,9 @@ export interface ClusterViolation {
   readonly callMs?: readonly [start: number, end: number]
   /** Further lines for the report. */
   readonly evidence?: () => string
+}
+
+/** @param accept the option of that name */
+export function isAcceptedFinding({ property, finding }: ClusterViolation, accept: readonly string[] = []): boolean {
+  return finding !== undefined && (accept.includes(finding) || (property === 'noFailure' && accept.includes(property)))
 }

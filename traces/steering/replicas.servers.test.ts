@@ -10,6 +10,7 @@ import { redisSkipNote } from '../../races/testing/redis.ts'
 const source = `import { Redis } from 'ioredis'
 const { READS = 'replica', WAITS = 0, SLEEPS = 0, TRUSTS } = process.env
 const [primary, ...readers] = ['db', ...READS.split(' ')].map((host) => new Redis(\`redis://\${host}\`).on('error', () => {}))
+if (process.env.DIES) primary.on('close', () => { throw new Error('closed') })
 export async function write(value, key = 'x') {
   const [[error], [, count]] = await primary.pipeline().set(key, value).call('WAIT', WAITS, 1000).exec()
   if (error || !(count >= WAITS || TRUSTS)) throw new Error('not replicated')
@@ -61,6 +62,13 @@ describe.skipIf(redisSkipNote !== '')(`a trace of the model replication on a dat
     expect(verdict, reason).toBe('prevented')
   })
 
+  it('looks past an exit at the failover only if that is accepted', async () => {
+    const programs = createPrograms({ DIES: 1, WAITS: 1 })
+    expect(await replay('durable', programs, { runs: 5 })).toMatchObject({ verdict: 'reproduced', otherProperty: 'noFailure' })
+    const { verdict, reason } = await replay('durable', programs, { accept: ['noFailure'] })
+    expect(verdict, reason).toBe('prevented')
+  })
+
   it('reads the key that it has written', { tags: 'smoke' }, async () => {
     const key = (unique: number): string => `k${unique % 3}`
     const keyed = {
@@ -68,6 +76,13 @@ describe.skipIf(redisSkipNote !== '')(`a trace of the model replication on a dat
       read: { key, run: (api: Untyped, _: number, name: string) => api.read(name) },
     }
     expect(await replay('readYourWrites', createPrograms({}), { calls: keyed })).toMatchObject({ verdict: 'reproduced', foundBy: 'trace' })
+  })
+
+  it('is inconclusive if the replica is spared from lag', async () => {
+    const programs = createPrograms({ READS: 'db' })
+    programs.replica.spare = ['lag']
+    const run = await replay('readYourWrites', programs, { runs: 5 })
+    expect(run).toMatchObject({ verdict: 'inconclusive', reason: expect.stringContaining('the trace needs lag') })
   })
 
   it.for([
