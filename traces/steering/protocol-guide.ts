@@ -57,7 +57,7 @@ export function createProtocolGuide(trace: TraceDocument, options: AnyClusterOpt
 }
 
 /** The relation of a trace's property and calls to those of the options. */
-interface Guarantee extends Pick<SteeredCluster, 'callers' | 'names'> {
+interface TracedGuarantee extends Pick<SteeredCluster, 'callers' | 'names'> {
   readonly guide: Pick<TraceGuide, 'properties' | 'remedy' | 'requiredCalls' | 'omission'> & { readonly isOutOfScope: boolean }
 }
 
@@ -65,7 +65,12 @@ interface Guarantee extends Pick<SteeredCluster, 'callers' | 'names'> {
  * @param needed the calls that the trace makes
  * @throws UserError `bad-option` if the options check no property
  */
-export function describeGuarantee(trace: TraceDocument, options: AnyClusterOptions, name: string, needed: readonly string[]): Guarantee {
+export function describeGuarantee(
+  trace: TraceDocument,
+  options: AnyClusterOptions,
+  name: string,
+  needed: readonly string[],
+): TracedGuarantee {
   const levels = listLevels(trace)
   const remedy = describeRemedy(trace, levels)
   const checked = listOwnProperties(options)

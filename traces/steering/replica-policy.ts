@@ -85,6 +85,8 @@ class ReplicaPolicy {
       const { call } = this.#writes.get(phase.write) ?? {}
       return call && this.#finish(call)
     } else {
+      // A program may read the primary for a fixed time after each write.
+      if (phase.kind === 'read' && this.#random.chance(0.5)) await this.#runLagging(this.#patienceMs)
       const begunIn = steering.steps.length + 1
       const call = await this.#begin(phase.kind, phase.client)
       if (typeof call === 'string') return call

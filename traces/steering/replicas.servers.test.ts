@@ -8,15 +8,18 @@ import { replication } from '../../models/index.ts'
 import { redisSkipNote } from '../../races/testing/redis.ts'
 
 const source = `import { Redis } from 'ioredis'
-const { READS = 'replica', WAITS = 0, SLEEPS = 0, TRUSTS } = process.env
+const { READS = 'replica', WAITS = 0, SLEEPS = 0, STICKS = 0, TRUSTS } = process.env
 const [primary, ...readers] = ['db', ...READS.split(' ')].map((host) => new Redis(\`redis://\${host}\`).on('error', () => {}))
 if (process.env.DIES) primary.on('close', () => { throw new Error('closed') })
+let stickyUntil = 0
+const choose = () => (Date.now() < stickyUntil ? primary : readers[Math.floor(Math.random() * readers.length)])
 export async function write(value, key = 'x') {
   const [[error], [, count]] = await primary.pipeline().set(key, value).call('WAIT', WAITS, 1000).exec()
   if (error || !(count >= WAITS || TRUSTS)) throw new Error('not replicated')
+  stickyUntil = Date.now() + Number(STICKS)
   if (SLEEPS) await new Promise((resolve) => setTimeout(resolve, SLEEPS))
 }
-export const read = async (key = 'x') => JSON.parse(await readers[Math.floor(Math.random() * readers.length)].get(key))`
+export const read = async (key = 'x') => JSON.parse(await choose().get(key))`
 
 function createPrograms(env: object, count = 1): Untyped {
   return {
@@ -41,6 +44,7 @@ describe.skipIf(redisSkipNote !== '')(`a trace of the model replication on a dat
   it.for([
     ['readYourWrites', {}, 1],
     ['readYourWrites', { SLEEPS: 60_000 }, 1],
+    ['readYourWrites', { STICKS: 30_000 }, 1],
     ['readYourWrites', { WAITS: 1, TRUSTS: 1 }, 1],
     ['readYourWrites', { WAITS: 1, READS: 'replica-0 replica-1' }, 2],
     ['monotonicReads', { READS: 'replica-0 replica-1' }, 2],
