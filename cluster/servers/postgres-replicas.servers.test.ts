@@ -124,7 +124,7 @@ describeVersions((locate) => {
     ['has applied a position from before the commit', "pg_last_wal_replay_lsn() >= 'INSIDE'"],
   ])('finds a stale read from a replica that %s', async (_, condition) => {
     const code = `const [{ inside }] = await query(add(id) + ' returning pg_current_wal_insert_lsn() inside')
-      const [{ after }] = await query('select pg_current_wal_lsn() after')
+      const [{ after }] = await query('select pg_current_wal_lsn() as after')
       const [{ fresh }] = await ask("select ${condition} fresh".replace('AFTER', after).replace('INSIDE', inside))
       return (await (fresh ? ask : query)(\`select from note where body = '\${id}'\`)).length`
     const readsItsWrite = (_: unknown, history: Untyped[]) => history.every(({ type, value }) => type !== 'ok' || value > 0)

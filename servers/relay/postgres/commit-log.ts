@@ -11,7 +11,7 @@ import type { PostgresSession } from './session.ts'
 const asynchronousDelayMs = 600
 
 /** A transaction that has announced its commit. */
-interface Transaction {
+interface AnnouncedTransaction {
   readonly session: PostgresSession
   readonly requests: RelayCommit['requests']
   /** Its `synchronous_commit`. */
@@ -21,9 +21,9 @@ interface Transaction {
 }
 
 /** The event that has led to a position. */
-interface Entry {
+interface PositionEntry {
   readonly dateMs: number
-  readonly transaction?: Transaction
+  readonly transaction?: AnnouncedTransaction
 }
 
 export class CommitLog {
@@ -32,13 +32,13 @@ export class CommitLog {
   readonly #primary: PostgresNode
   readonly #replicas: readonly PostgresNode[]
   /** The transactions whose outcome is not known yet, by ID. */
-  readonly #announced: Map<string, Transaction> = new Map()
+  readonly #announced: Map<string, AnnouncedTransaction> = new Map()
   /** The position that the replicas must reach before a session gets its reply. */
   readonly #awaited: Map<PostgresSession, number> = new Map()
   /** The latest statement of `publish` in each database. */
   readonly #published: Map<DatabaseCopy, string> = new Map()
   /** The entry of each position. */
-  #entries: Entry[] = []
+  #entries: PositionEntry[] = []
   #untaken: RelayCommit[] = []
   /** The latest positions that no snapshot may precede, that the disk has, and that every replica has received. */
   #marks = { floor: 0, synced: 0, received: 0 }
@@ -83,7 +83,7 @@ export class CommitLog {
     for (const session of sessions)
       for (const notice of session.takeNotices(commitNotice)) {
         const [id, table, level] = notice.split(' ') as [string, string, string]
-        const create = (): Transaction => ({ session, requests: session.transactionBatches, level, tables: new Set() })
+        const create = (): AnnouncedTransaction => ({ session, requests: session.transactionBatches, level, tables: new Set() })
         getOrMake(this.#announced, id, create).tables.add(table)
       }
     for (const copy of this.#databases.copies) {
@@ -122,14 +122,14 @@ export class CommitLog {
   }
 
   apply(replica: PostgresNode, position: number): void {
-    if (position > replica.position) replica.move(position, this.#primary.clock.dateMs - (this.#entries[position] as Entry).dateMs)
+    if (position > replica.position) replica.move(position, this.#primary.clock.dateMs - (this.#entries[position] as PositionEntry).dateMs)
   }
 
   /** See `Relay.rewind`. */
   async rewind(wanted: number): Promise<number> {
     const position = Math.max(wanted, this.floor)
     const lost = this.#entries.slice(position + 1).flatMap(({ transaction }) => transaction ?? [])
-    this.#entries.push({ dateMs: (this.#entries[position] as Entry).dateMs })
+    this.#entries.push({ dateMs: (this.#entries[position] as PositionEntry).dateMs })
     for (const copy of new Set(lost.map(({ session }) => session.database))) {
       const tables = new Set(lost.flatMap(({ session, tables }) => (session.database === copy ? [...tables] : [])))
       await rewindRows(copy.control, copy.snapshots.find(position) as string, [...tables])
@@ -150,7 +150,7 @@ export class CommitLog {
       const gauges: Record<(typeof replicaGauges)[number], number> = {
         kept: Math.max(position, received),
         applied: position,
-        applied_us: Math.floor(1000 * (this.#entries[position] as Entry).dateMs),
+        applied_us: Math.floor(1000 * (this.#entries[position] as PositionEntry).dateMs),
         lag_us: lagMs === undefined ? -1 : Math.max(0, Math.floor(1000 * lagMs)),
         is_up: Number(isUp),
       }
@@ -166,7 +166,7 @@ export class CommitLog {
     return snapshots.keep(position, needed, transactions)
   }
 
-  #add(transaction: Transaction): void {
+  #add(transaction: AnnouncedTransaction): void {
     const { session, requests, level, tables } = transaction
     const position = this.#entries.push({ dateMs: this.#primary.clock.dateMs, transaction }) - 1
     const isReceived = level.startsWith('remote_')

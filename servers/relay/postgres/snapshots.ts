@@ -9,7 +9,7 @@ import type { Client, QueryResult } from 'pg'
 /** The number of snapshots after which the other connection takes over, if it is free. Short runs therefore need only one. */
 const turnLength = 100
 
-interface Holder {
+interface SnapshotHolder {
   readonly client: Client
   /** The snapshots of its open transaction, oldest first. */
   readonly snapshots: { readonly position: number; readonly id: string }[]
@@ -20,7 +20,7 @@ export class Snapshots {
   hasYielded = false
   readonly #connect: () => Promise<Client>
   /** The last one exports. */
-  readonly #holders: Holder[] = []
+  readonly #holders: SnapshotHolder[] = []
 
   constructor(connect: () => Promise<Client>) {
     this.#connect = connect
@@ -53,19 +53,19 @@ export class Snapshots {
     await this.release()
   }
 
-  async release(holders: readonly Holder[] = this.#holders): Promise<void> {
+  async release(holders: readonly SnapshotHolder[] = this.#holders): Promise<void> {
     for (const { client, snapshots } of holders) if (snapshots.splice(0).length > 0) await client.query('rollback')
   }
 
-  async #findHolder(neededPosition: number): Promise<Holder> {
+  async #findHolder(neededPosition: number): Promise<SnapshotHolder> {
     const holders = this.#holders
     const { snapshots } = holders.at(-1) ?? {}
     if (snapshots === undefined || (snapshots.length >= turnLength && (snapshots[0]?.position as number) <= neededPosition)) {
-      const next = holders.length === 2 ? (holders.shift() as Holder) : { client: await this.#connect(), snapshots: [] }
+      const next = holders.length === 2 ? (holders.shift() as SnapshotHolder) : { client: await this.#connect(), snapshots: [] }
       await this.release([next])
       holders.push(next)
     }
-    return holders.at(-1) as Holder
+    return holders.at(-1) as SnapshotHolder
   }
 }
 

@@ -16,7 +16,7 @@ import { serializableRefusal } from './standby-statements.ts'
 const unloggedCheck = `${formatRefusal('0A000', 'cannot access temporary or unlogged relations during recovery')}
   from counterpoint.locks join pg_class on oid = relation where pid = real_pg_backend_pid() and relpersistence = 'u'`
 
-interface Transaction {
+interface OpenTransaction {
   position: number
   /** The exchange that has opened it, whose reply holds the session's default level of isolation. */
   opening: Exchange
@@ -34,7 +34,7 @@ export class StandbyTransaction {
   readonly #node: PostgresNode
   readonly #link: ServerLink
   readonly #copy: DatabaseCopy
-  #open: Transaction | undefined
+  #open: OpenTransaction | undefined
   /** Whether the client had a transaction before the running batch. */
   #wasExplicit = false
   /** The query that fails if a standby would have refused the running batch. */
@@ -125,11 +125,11 @@ export class StandbyTransaction {
   }
 }
 
-function readIsolation({ isolation, opening }: Transaction): string {
+function readIsolation({ isolation, opening }: OpenTransaction): string {
   return isolation ?? String(Object.values(decodeResults(opening.reply)[1]?.rows?.[0] ?? {}))
 }
 
-function isRenewable(transaction: Transaction): boolean {
+function isRenewable(transaction: OpenTransaction): boolean {
   return transaction.history !== undefined && (!transaction.hasRead || readIsolation(transaction).startsWith('read'))
 }
 
