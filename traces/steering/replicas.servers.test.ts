@@ -11,12 +11,12 @@ const source = `import { Redis } from 'ioredis'
 const { READS = 'replica', WAITS = 0, SLEEPS = 0, STICKS = 0, TRUSTS } = process.env
 const [primary, ...readers] = ['db', ...READS.split(' ')].map((host) => new Redis(\`redis://\${host}\`).on('error', () => {}))
 if (process.env.DIES) primary.on('close', () => { throw new Error('closed') })
-let stickyUntil = 0
-const choose = () => (Date.now() < stickyUntil ? primary : readers[Math.floor(Math.random() * readers.length)])
+let recentWrites = 0
+const choose = () => (recentWrites > 0 ? primary : readers[Math.floor(Math.random() * readers.length)])
 export async function write(value, key = 'x') {
   const [[error], [, count]] = await primary.pipeline().set(key, value).call('WAIT', WAITS, 1000).exec()
   if (error || !(count >= WAITS || TRUSTS)) throw new Error('not replicated')
-  stickyUntil = Date.now() + Number(STICKS)
+  if (STICKS) recentWrites++, setTimeout(() => recentWrites--, STICKS)
   if (SLEEPS) await new Promise((resolve) => setTimeout(resolve, SLEEPS))
 }
 export const read = async (key = 'x') => JSON.parse(await choose().get(key))`
