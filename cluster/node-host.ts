@@ -74,7 +74,7 @@ export interface NodeHost {
   /** Prepares a run, before any of its nodes starts. */
   beginRun?(simulator: ClusterSimulator): Promise<void>
   endRun?(): Promise<void>
-  /** Called before a search concludes without a violation. It may add to `listWarnings`. */
+  /** Called before a search concludes or reports a violation. It may add to `listWarnings`. */
   reviewCheck?(): Promise<void>
   close?(): Promise<void>
 }

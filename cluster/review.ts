@@ -195,6 +195,7 @@ export class SampleReview {
       ...expiry,
       ...realClocks,
       ...this.warnings,
+      ...(this.#test.host.listWarnings?.() ?? []),
       ...unbound.explain(),
       ...untested,
       ...this.#omissions,

@@ -382,6 +382,14 @@ for (const product of Object.keys(redisProducts))
       await other.flushdb()
     })
 
+    it("names another client's change in the report of a violation", async () => {
+      const other = connect(locate(11))
+      const more = { beforeRun: () => other.set('text', 2), always: { fails: () => false } }
+      const check = collectResults({ server: locate(11), prepare: prepareKeys }, 'async () => {}', more)
+      await expect(check).rejects.toThrow(/note: .*another client has written keys such as text/)
+      expect([await other.getdel('text'), await other.dbsize()]).toEqual(['2', 0])
+    })
+
     it.each([
       "incr('text')",
       "mset('a', 1, 'text', 1)",

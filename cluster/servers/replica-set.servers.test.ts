@@ -1,7 +1,8 @@
 /** Tests how a cluster streams, holds back and loses commits. The products' own tests compare their replicas with real ones. */
 import { describe, expect, it } from 'vitest'
 import { type ClusterProgramOptions, checkCluster } from '../../api/cluster.ts'
-import { type CallOrFault, plainFault, selectLink } from '../engine/plan.ts'
+import type { Untyped } from '../disk.ts'
+import { type CallOrFault, type PlannedFault, plainFault, selectLink } from '../engine/plan.ts'
 import { checkPlan } from '../testing/check.ts'
 import { createProject } from '../testing/project.ts'
 import { redisProducts } from './testing/redis-servers.ts'
@@ -18,7 +19,7 @@ export async function count(host) {
 }
 export const wait = (replicas) => to('db').wait(replicas, 1000)`
 
-const observe = (redis) => redis.lrange('items', 0, -1)
+const observe = (redis: Untyped) => redis.lrange('items', 0, -1)
 const [db, first, second] = [1, 2, 3]
 
 function createOptions(more: Partial<ClusterProgramOptions>, replica = {}): ClusterProgramOptions {
@@ -33,7 +34,7 @@ const fail = (options: ClusterProgramOptions) =>
     (error) => error,
   )
 const add = (atMs: number, value: number): CallOrFault => ({ kind: 'call', name: 'add', node: 0, atMs, value })
-const strike = (kind, replica: number, atMs: number, durationMs: number, amountMs = durationMs): CallOrFault => ({
+const strike = (kind: PlannedFault['kind'], replica: number, atMs: number, durationMs: number, amountMs = durationMs): CallOrFault => ({
   ...plainFault,
   ...selectLink(db, replica, 4),
   ...{ kind, atMs, durationMs, amountMs },
@@ -43,7 +44,7 @@ const crash = (node: number, atMs: number, durationMs: number): CallOrFault => (
 /** Returns the distinct states of the primary and its replicas, in order. */
 async function trace(steps: CallOrFault[], more: Partial<ClusterProgramOptions> = {}): Promise<string[]> {
   const states: string[] = []
-  const record = (nodes) => {
+  const record = (nodes: Untyped) => {
     const text = [...nodes.db, ...nodes.replica].map(({ state }) => state.join('')).join('|')
     if (nodes.replica.length === 2 && states.at(-1) !== text) states.push(text)
     return true
@@ -52,7 +53,8 @@ async function trace(steps: CallOrFault[], more: Partial<ClusterProgramOptions> 
   return states
 }
 
-const noneLost = ({ db }, history) => history.every(({ type, value }) => type !== 'ok' || db[0].state.includes(String(value)))
+const noneLost = ({ db }: Untyped, history: readonly Untyped[]) =>
+  history.every(({ type, value }) => type !== 'ok' || db[0].state.includes(String(value)))
 
 describe.skipIf(redisProducts.Redis === null)('replicas', () => {
   it('apply whole commits in order, each with its own lag', async () => {
@@ -77,7 +79,7 @@ describe.skipIf(redisProducts.Redis === null)('replicas', () => {
   })
 
   it('lag without an entry in faults, and the report names the commit and both lines', async () => {
-    const run = async (node, id) => {
+    const run = async (node: Untyped, id: number) => {
       const before = await node.count('db')
       await node.add(id)
       await new Promise((resolve) => setTimeout(resolve, 60_000))
@@ -103,7 +105,7 @@ describe.skipIf(redisProducts.Redis === null)('replicas', () => {
 
   it('keep a write in a failover only if all of them have it, and the program checks that', async () => {
     const waitFor = (asked: number, needed: number) => {
-      const add = async (node, id) => {
+      const add = async (node: Untyped, id: number) => {
         await node.add(id)
         if ((await node.wait(asked)) < needed) throw new Error('not replicated')
         return id

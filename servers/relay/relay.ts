@@ -49,7 +49,7 @@ export interface Relay extends RelayNode {
   rewind(position: number): Promise<number>
   /** Called after a run without a violation. It throws if the run has shown a mistake in the options. */
   reviewRun?(): Promise<void>
-  /** Called before a search concludes without a violation, for what would cost too much after each run. */
+  /** Called before a search concludes or reports a violation, for what would cost too much after each run. */
   reviewCheck?(): Promise<void>
   /** Returns sentences for the warnings of the summary. It is called before `close`. */
   listWarnings?(): string[]

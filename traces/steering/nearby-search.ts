@@ -94,7 +94,7 @@ export interface NearbyReplay extends MergedCaveats {
 export type OrdinarySearches = Map<number | undefined, Promise<ClusterResult | FailedRun | string>>
 
 /** The facts about the runs near a trace, if none has violated a property. */
-type NearbyPass = ReturnType<ClusterSearch['concludeSteering']> & {
+type NearbyPass = Awaited<ReturnType<ClusterSearch['concludeSteering']>> & {
   readonly runs: number
   readonly faithfulRuns: number
   /** Present if no run is faithful. */
@@ -218,7 +218,7 @@ async function searchNearTrace(
   const factor = guide.event === undefined ? 1 : extents.forced
   const { seed = 1, latencyMs = 10, runs: maxRuns = guide.runs ?? factor * budget.runs } = options
   const maxEvents = options.runs === undefined ? factor * budget.events : Number.POSITIVE_INFINITY
-  const { tested, untested } = search.concludeSteering()
+  const { tested, untested } = await search.concludeSteering()
   const focus = guide.properties.find((name) => tested.includes(name) || untested.has(name))
   /** The first run that has violated another property than the trace's. */
   let other: { readonly index: number; readonly plan: ClusterPlan } | undefined
@@ -262,7 +262,7 @@ async function searchNearTrace(
   }
   if (other !== undefined) return { failed: await search.shrinkRun(other.index, other.plan), runs }
 
-  const coverage = search.concludeSteering()
+  const coverage = await search.concludeSteering()
   const failing = guide.requiredCalls.find((name) => coverage.failingCalls.has(name))
   const shortfall = hasBudget()
     ? `the time limit ended the search after ${plural(runs, 'run')}; raise timeMs`
