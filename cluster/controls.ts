@@ -1,8 +1,11 @@
 /**
  * Compares a run of programs with *controls*, which are runs of the same calls without faults. Only a control can tell a call that a fault
- * has blocked from one that waits by design, and work that a deployment has stranded from work that always takes long.
+ * has blocked from one that waits by design, work that a deployment has stranded from work that always takes long, and a call that
+ * misses its own write from one that always throws.
  */
-import { type CallChoice, type CallOrFault, type ClusterPlan, type PlannedFault, plainFault } from './engine/plan.ts'
+import { uniqBy } from '../core/collections.ts'
+import { type CallChoice, type CallOrFault, type ClusterPlan, type PlannedCall, type PlannedFault, plainFault } from './engine/plan.ts'
+import type { ClusterSimulator } from './engine/simulator.ts'
 import { callsSettle, nameBlockedCall } from './final-calls.ts'
 import type { ExecutionMode, PlanRunner } from './plan-runner.ts'
 import type { UserWorkload } from './user-workload.ts'
@@ -10,11 +13,19 @@ import type { UserWorkload } from './user-workload.ts'
 /** Recovery from a deployment may take `factor` times as long as the whole control, and `marginMs` more, which a short lease needs. */
 const deployments = { factor: 1.5, marginMs: 120_000 } as const
 
+/**
+ * A call has not waited for a replica if it throws within `marginMs` of the time that it takes to return. Messages alone can make a replica
+ * late, so the control has several `seeds`. Each call is examined in at most `attempts` runs.
+ */
+const lags = { marginMs: 20, seeds: 4, attempts: 3, durationMs: 65_000 } as const
+
 export class Controls {
   /** The calls that need not settle, each with whether that is only because `accept` says so. */
   readonly blockingCalls: Map<string, boolean> = new Map()
   /** The final calls that can also go on throwing without faults. */
   readonly #refusingCalls: Set<string> = new Set()
+  /** The number of times that each call has been examined because it threw while a replica lagged. */
+  readonly #lagAttempts: Map<string, number> = new Map()
   readonly #runner: PlanRunner
   readonly #calls: readonly CallChoice[]
 
@@ -47,12 +58,49 @@ export class Controls {
     return this.run(this.#markBlocking(requireReturn(plan, name, undefined)), mode)
   }
 
-  /** If only deployments have disturbed a run and it has recovered far later than its control, returns a run that has that as a finding. */
-  async findSlowDeployment({ simulator }: UserWorkload): Promise<UserWorkload | undefined> {
-    const kinds = new Set([...simulator.effectiveSteps].map(({ kind }) => kind))
-    kinds.delete('call')
+  /** Returns further runs with the findings that only a control can show. Those need a run with a single kind of fault. */
+  async listFindings({ simulator, history }: UserWorkload): Promise<UserWorkload[]> {
+    const faults = [...simulator.effectiveSteps].filter((step) => step.kind !== 'call')
+    const runs: (UserWorkload | undefined)[] = []
+    if (simulator.isOver || faults.length === 0) return []
+    if (faults.every(({ kind }) => kind === 'stop')) runs.push(await this.#findSlowDeployment(simulator))
+    if (faults.every(({ kind }) => kind === 'lag'))
+      for (const [call, { error }] of history.records)
+        if (error !== undefined) runs.push(await this.#findMissedWrite(simulator.plan, call, faults))
+    return runs.filter((run) => run !== undefined)
+  }
+
+  /**
+   * Makes a call alone, so that a replica can lack only the call's own writes. If it returns without lag, but with lag reads such a replica and
+   * throws without having waited, this returns a run that has that as a finding.
+   */
+  async #findMissedWrite(
+    plan: ClusterPlan,
+    { name, node, atMs, value }: PlannedCall,
+    faults: readonly PlannedFault[],
+  ): Promise<UserWorkload | undefined> {
+    const attempts = this.#lagAttempts.get(name) ?? 0
+    if (attempts === lags.attempts) return undefined
+    this.#lagAttempts.set(name, attempts + 1)
+    const call = { kind: 'call', name, node, atMs: Math.min(atMs, lags.durationMs), value } as const
+    const held = { ...plainFault, kind: 'lag', atMs: call.atMs, durationMs: lags.durationMs, amountMs: lags.durationMs } as const
+    for (let seed = plan.seed; seed < plan.seed + lags.seeds; seed++) {
+      const alone = { seed, nodes: plan.nodes, latencyMs: 1, quietMs: plan.quietMs, steps: [call] }
+      const { events } = (await this.#runner.run(alone, { trustsSlack: true })).history
+      const [invocation, end] = events.filter(({ process }) => process === value)
+      if (invocation === undefined || end?.type !== 'ok') continue
+      const steps = [...uniqBy(faults, (fault) => fault.node).map((fault) => ({ ...held, node: fault.node })), call]
+      const throwLimitMs = Math.ceil((Number(end.time) - Number(invocation.time)) / 1e6) + lags.marginMs
+      const run = await this.#runner.run({ ...alone, steps, throwLimitMs }, { keepsLog: true, omitsSources: true, trustsSlack: true })
+      return run.simulator.log?.staleReads.length ? run : undefined
+    }
+    return undefined
+  }
+
+  /** If a run has recovered from its deployments far later than its control, returns a run that has that as a finding. */
+  async #findSlowDeployment(simulator: ClusterSimulator): Promise<UserWorkload | undefined> {
     const waitedMs = simulator.recovery.longestMs.unlimited
-    if (simulator.isOver || kinds.size !== 1 || !kinds.has('stop') || waitedMs <= deployments.marginMs) return undefined
+    if (waitedMs <= deployments.marginMs) return undefined
     const control = (await this.#runner.run(keepSteps(simulator.plan, isCall), {})).simulator
     const deploymentLimitMs = Math.ceil(deployments.factor * control.nowMs) + deployments.marginMs
     if (control.isOver || waitedMs <= deploymentLimitMs) return undefined

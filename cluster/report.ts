@@ -26,7 +26,7 @@ export interface ClusterFinding {
 
 /** The rejection of `checkCluster` if a property is violated. Its message shows the calls, the faults and a diagram. */
 export class ClusterError extends Error {
-  /** The name of the violated property: one of the user's, a consistency level, `noFailure`, `callsSettle`, `starts` or `maxEvents`. */
+  /** The name of the violated property: one of the user's, a consistency level, `noFailure`, `callsSettle`, `toleratesLag`, `starts` or `maxEvents`. */
   readonly property: string
   /** Pass this as the option `replay` to repeat the failing run. */
   readonly replay: string

@@ -17,6 +17,7 @@ export async function add(id) {
 export async function count(host) {
   return await to(host).llen('items')
 }
+export const session = { added: 0, wroteMs: 0 }
 export const wait = (replicas) => to('db').wait(replicas, 1000)`
 
 const observe = (redis: Untyped) => redis.lrange('items', 0, -1)
@@ -89,9 +90,38 @@ describe.skipIf(redisProducts.Redis === null)('replicas', () => {
     const { message, replay } = await fail(options)
     expect(message).toMatch(/commits do not reach .*replica-1 for/)
     expect(message).toMatch(
-      /replica-1 lacked commit 1:\n {2}wrote at .*: RPUSH items \d+ \(.*app.mjs:5, from .*\n {2}read: LLEN items \(.*app.mjs:9/i,
+      /replica-1 lacked commit 1:\n {2}wrote at .*: RPUSH items \d+ \(.*app.mjs:5.*\n {2}read: LLEN items \(.*app.mjs:9/i,
     )
     expect((await fail({ ...options, replay })).runs).toBe(1)
+  })
+
+  it('outlast a window in which a program reads the primary', async () => {
+    const add = (node: Untyped, id: number) => {
+      node.session.wroteMs = Date.now()
+      return node.add(id).then(() => void node.session.added++)
+    }
+    const read = async ({ session: { added, wroteMs }, count }: Untyped) =>
+      (await count(Date.now() - wroteMs < 60_000 ? 'db' : 'replica-0')) >= added
+    const isFresh = (_: unknown, history: readonly Untyped[]) => history.every(({ value }) => value !== false)
+    const { property, runs } = await fail(createOptions({ calls: { add, read }, always: { isFresh } }))
+    expect([property, runs < 8]).toEqual(['isFresh', true])
+  })
+
+  it('are a finding if a call throws because it misses its write, but not if it gives up waiting', async () => {
+    const create = (attempts: number) => async (node: Untyped, id: number) => {
+      const before = await node.count('db')
+      await node.add(id)
+      for (let left = attempts; (await node.count('replica-0')) <= before; await new Promise((resolve) => setTimeout(resolve, 100)))
+        if (--left === 0) throw new Error('not found')
+    }
+    const { findings, message, replay } = await fail(createOptions({ calls: { create: create(1) } }))
+    expect(findings.map(({ name }: Untyped) => name)).toEqual(['toleratesLag:create'])
+    expect(message).toMatch(/throws: not found.*replica-0 lacked commit 1/s)
+    expect((await fail(createOptions({ calls: { create: create(1) }, replay }))).runs).toBe(1)
+    const { accepted } = await checkCluster(createOptions({ calls: { create: create(1) }, accept: ['toleratesLag:create'] }))
+    expect(accepted).toEqual(['toleratesLag:create'])
+    const { warnings } = await checkCluster(createOptions({ calls: { create: create(3) } }))
+    expect(warnings).toEqual([expect.stringContaining('no program has connected to replica-1')])
   })
 
   it('fail over only on request, and the report names the lost write', async () => {

@@ -35,6 +35,8 @@ export class ServerNode {
   readonly view: { state: unknown } = { state: undefined }
   /** The latest life in this run. */
   life: Incarnation | undefined
+  /** Whether any run has connected to the node. */
+  isUsed = false
   readonly #group: ServerGroup
   /** The open connections, in the order of acceptance. */
   readonly #connections: Set<Connection> = new Set()
@@ -90,6 +92,7 @@ export class ServerNode {
   #accept(node: Incarnation, socket: Socket): void {
     const { simulator } = node
     const { exchanges } = this.#group
+    this.isUsed = true
     const outbox: Connection['outbox'] = []
     const session = this.relay.accept({ write: (reply) => outbox.push(reply), end: () => outbox.push('end') })
     const { client, send } = frameConnection(socket, (bytes) =>

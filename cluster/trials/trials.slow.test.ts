@@ -186,7 +186,7 @@ describe('an uncaught error of a program', () => {
     vi.stubEnv('COUNTERPOINT_PROGRESS', '1')
     onTestFinished(() => void vi.restoreAllMocks().unstubAllEnvs())
     await fail(createOptions(source, { quiet: false }))
-    expect(write.mock.calls.join('')).toMatch(/checkCluster: app throws TypeError: no reply in run \d+; shrinking it/)
+    expect(write.mock.calls.join('')).toMatch(/checkCluster: app throws TypeError: no reply in run \d+; the search goes on/)
   })
 })
 

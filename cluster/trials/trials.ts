@@ -81,8 +81,11 @@ const durationsMs: Readonly<Record<TrialFault, number>> = {
  * the one that was struck repeats it. That takes as long as in the survey. If no property shows how long, the time outlasts a lease.
  */
 const aftermath = { minMs: 5000, maxMs: 3_600_000, unwatchedMs: 90_000 } as const
-/** The calls that follow a commit which is held back: how often each node gets each call, and the time between them. */
-const laterCalls = { rounds: 2, gapMs: 100 } as const
+/**
+ * The calls that follow a commit which is held back: how often each node gets each call at once, and the time between them. Each is then
+ * made again after `idleMs` without any other, which outlasts a window in which a program reads the primary.
+ */
+const laterCalls = { rounds: 2, gapMs: 100, idleMs: 62_000 } as const
 const kinds: Readonly<Record<TrialFault, ClusterFaultKind>> = {
   lag: 'lag',
   failover: 'failover',
@@ -165,25 +168,24 @@ export class Trials {
     const { roles, latencyMs, calls } = this.#choices
     const { server, atMs, committedMs = atMs } = request
     const link = replica === undefined ? { node: server } : selectLink(server, replica, roles.length)
-    const endMs = fault === 'lag' || isLate ? committedMs + durationsMs.lag : atMs + 2 * latencyMs
-    const lag = {
-      ...step,
-      ...link,
-      kind: 'lag',
-      atMs: committedMs,
-      durationMs: endMs - committedMs,
-      amountMs: endMs - committedMs,
-    } as const
-    const firstMs = fault === 'lag' ? atMs + laterCalls.gapMs : endMs + step.durationMs + 2 * latencyMs
-    const later = Array.from({ length: laterCalls.rounds }, (_, round) =>
-      calls.flatMap(({ name, nodes }) => [...new Set(nodes)].map((node) => ({ name, node, round }))),
-    ).flat()
-    const steps = later.map(({ name, node, round }, i): PlannedCall => {
-      // After a failover, what was lost may matter only briefly, as a lock does.
-      const callMs = firstMs + laterCalls.gapMs * (fault === 'lag' ? i : round)
-      return { kind: 'call', name, node, atMs: callMs, value: survey.steps.length + i + 1, isUnannounced: true }
-    })
-    return [lag, ...(fault === 'lag' ? [] : [{ ...step, ...link, atMs: endMs }]), ...steps]
+    const failoverMs = isLate ? committedMs + durationsMs.lag : atMs + 2 * latencyMs
+    const later: PlannedCall[] = []
+    const addCall = (name: string, node: number, callMs: number): unknown =>
+      later.push({ kind: 'call', name, node, atMs: callMs, value: survey.steps.length + later.length + 1, isUnannounced: true })
+    const firstMs = fault === 'lag' ? atMs : failoverMs + step.durationMs + 2 * latencyMs
+    // After a failover, what was lost may matter only briefly, as a lock does.
+    for (let round = 0; round < laterCalls.rounds; round++)
+      for (const { name, nodes } of calls)
+        for (const node of new Set(nodes))
+          addCall(name, node, fault === 'lag' ? firstMs + (later.length + 1) * laterCalls.gapMs : firstMs + round * laterCalls.gapMs)
+    let lastMs = later.at(-1)?.atMs ?? firstMs
+    for (const { name, nodes } of fault === 'lag' ? calls : []) {
+      lastMs += laterCalls.idleMs
+      for (const node of new Set(nodes)) addCall(name, node, lastMs)
+    }
+    const lagMs = (fault === 'lag' ? Math.max(lastMs + pauseMs, committedMs + durationsMs.lag) : failoverMs) - committedMs
+    const lag = { ...step, ...link, kind: 'lag', atMs: committedMs, durationMs: lagMs, amountMs: lagMs } as const
+    return [lag, ...(fault === 'lag' ? [] : [{ ...step, ...link, atMs: failoverMs }]), ...later]
   }
 
   #listTrials(): void {
