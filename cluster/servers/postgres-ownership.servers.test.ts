@@ -52,6 +52,13 @@ describeVersions((locate) => {
       expect(await listLeftovers()).toEqual([])
     })
 
+    it('are dropped if a child process creates them while it blocks the test', async () => {
+      const script = `const client = new (require('pg').Client)(process.argv[1]); client.connect().then(() => client.query(process.argv[2])).then(() => client.end())`
+      const prepare = (url: string) => spawnSync(process.execPath, ['-e', script, url, migration], { timeout: 60_000 })
+      expect(await evaluate(readUser, { server: locate(), prepare })).toBe('app')
+      expect(await listLeftovers()).toEqual([])
+    })
+
     it("do not include another client's", async () => {
       const prepare = (url: string) => runSql(url, migration).then(() => runSql(locate(), 'create role appraiser'))
       await evaluate(readUser, { server: locate(), prepare })
@@ -135,6 +142,13 @@ describeVersions((locate) => {
       child.kill('SIGKILL')
       await expect.poll(() => isRunning(pid), { timeout: 60_000 }).toBe(false)
     })
+  })
+
+  it('lists a database under the name that a session uses', async () => {
+    const body = `const client = await pool.connect()
+      const count = async () => (await client.query("select from pg_catalog.pg_database where pg_database.datname in ('app', 'other', current_database())")).rowCount
+      return [await count(), await client.query('discard all').then(count)]`
+    expect(await evaluate(body, { server: locate() })).toEqual([2, 2])
   })
 
   it('leaves the databases of a running check alone', async () => {

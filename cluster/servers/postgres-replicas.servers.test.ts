@@ -58,6 +58,22 @@ describeVersions((locate) => {
     expect(await run(body, [longLag, createFault('failover', 10_000)])).toEqual(['', 'ab', 'ab'])
   })
 
+  it('keeps in a failover what the replica says that it has received', async () => {
+    const body = `await query(add('a')); await ask('select pg_last_wal_receive_lsn()'); await query(add('b')); await sleep(20_000)
+      return list(query)`
+    expect(await run(body, [longLag, createFault('failover', 10_000)])).toBe('a')
+  })
+
+  it.each([
+    ['the IDs of lost rows', "await query(add('c')); await query(add('d'))", 3],
+    ['no ID that another row has had', "await query(add('c')); await query(\"select nextval('note_id_seq')\")", 5],
+  ])('repeats %s after a failover', async (_, lost, id) => {
+    const body = `await query(add('a')); await query(add('b')); await query('delete from note'); await sleep(70_000)
+      ${lost}; await sleep(40_000)
+      return query(add('e') + ' returning id')`
+    expect(await run(body, [longLag, createFault('failover', 100_000)])).toEqual([{ id }])
+  })
+
   it('loses the latest asynchronous commits in a crash with loseUnsyncedWrites, and unlogged rows in any', async () => {
     const body = `${replicaHeader}
       const client = await pool.connect()

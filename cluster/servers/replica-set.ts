@@ -11,7 +11,7 @@ import type { Incarnation } from '../engine/simulator.ts'
 import type { RunOutside } from '../node-host.ts'
 import { type ServerGroup, ServerNode } from './server-node.ts'
 
-interface Commit extends LoggedCommit, Pick<RelayCommit, 'isReceived'> {
+interface Commit extends LoggedCommit {
   /** The time from which it survives a loss of power. */
   readonly syncedMs: number
 }
@@ -117,12 +117,12 @@ export class ReplicaSet implements ServerGroup {
     return this.#commits.slice(this.#commits.findLastIndex((commit) => commit.position <= position) + 1)
   }
 
-  #addCommit({ position, requests, syncDelayMs, isReceived = false }: RelayCommit): void {
+  #addCommit({ position, requests, syncDelayMs }: RelayCommit): void {
     const { nowMs } = (this.#primary.life as Incarnation).simulator
     const exchanges = requests.flatMap((request) => this.exchanges.get(request) ?? [])
     const last = exchanges.at(-1)
     if (last !== undefined) last.committedMs ??= nowMs
-    this.#commits.push({ position, atMs: nowMs, exchanges, syncedMs: nowMs + syncDelayMs, isReceived })
+    this.#commits.push({ position, atMs: nowMs, exchanges, syncedMs: nowMs + syncDelayMs })
     for (const replica of this.#replicas) this.#send(position, replica)
   }
 
@@ -151,7 +151,7 @@ export class ReplicaSet implements ServerGroup {
   }
 
   async #loseCommits({ id, simulator, successor }: Incarnation): Promise<void> {
-    const position = Math.max(this.#basePosition, ...this.#listSurvivors(successor, simulator.nowMs).map((kept) => kept?.position ?? 0))
+    const position = Math.max(this.#basePosition, this.#findSurvivingPosition(successor, simulator.nowMs))
     const lost = this.#listCommitsAfter(position)
     if (lost.length === 0) return
     simulator.log?.losses.push({ atMs: simulator.nowMs, primary: id, successor, lost })
@@ -160,12 +160,14 @@ export class ReplicaSet implements ServerGroup {
     this.publish(undefined)
   }
 
-  /** Returns the commits and replicas whose positions survive the end of the primary's life. */
-  #listSurvivors(successor: number | undefined, nowMs: number): ({ readonly position: number } | undefined)[] {
-    const commits = this.#commits
-    if (successor !== undefined)
-      return [this.#replicas.find(({ node }) => node.id === successor)?.relay, commits.findLast(({ isReceived }) => isReceived)]
-    if (this.#durability === 'all') return [commits.at(-1)]
-    return [commits.findLast(({ syncedMs }) => syncedMs <= nowMs), ...(this.#durability === 'replicated' ? this.relay.replicas : [])]
+  /** Returns the latest position that survives the end of the primary's life. */
+  #findSurvivingPosition(successor: number | undefined, nowMs: number): number {
+    const promoted = this.#replicas.find(({ node }) => node.id === successor)?.relay
+    if (promoted !== undefined) return promoted.getReceivedPosition?.() ?? promoted.position
+    const synced = this.#commits.findLast(({ syncedMs }) => this.#durability === 'all' || syncedMs <= nowMs)
+    return Math.max(
+      synced?.position ?? 0,
+      ...(this.#durability === 'replicated' ? this.relay.replicas : []).map(({ position }) => position),
+    )
   }
 }

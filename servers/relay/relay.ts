@@ -61,6 +61,8 @@ export interface Relay extends RelayNode {
 export interface RelayReplica extends RelayNode {
   /** It only rises within a run. The relay raises it by itself at a commit that a replica cannot lack, such as a change of the schema. */
   readonly position: number
+  /** Returns the position that survives a failover to the replica, if that can be ahead of the one that it has applied. */
+  getReceivedPosition?(): number
   /** Applies the commits up to a position, unless it has them. The primary learns of that at once, and answers the requests that wait for it. */
   apply(position: number): Promise<void>
 }
@@ -72,8 +74,6 @@ export interface RelayCommit {
   readonly requests: readonly RelayRequest[]
   /** The time after which the commit and all earlier ones survive a loss of power. It is 0 for a synchronous commit. */
   readonly syncDelayMs: number
-  /** Whether every replica has received the commit, though it may not have applied it, so that it survives a failover. */
-  readonly isReceived?: boolean
 }
 
 /** The virtual time of one life of the node. */

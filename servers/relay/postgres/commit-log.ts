@@ -3,7 +3,7 @@ import { getOrMake } from '../../../core/get-or-make.ts'
 import type { RelayCommit } from '../relay.ts'
 import { rewindRows } from './lost-rows.ts'
 import type { PostgresNode } from './postgres-node.ts'
-import { commitNotice, type primaryGauges, type replicaGauges, wholeDatabase } from './replication-catalog.ts'
+import { commitNotice, type primaryGauges, receiptNotice, type replicaGauges, wholeDatabase } from './replication-catalog.ts'
 import type { DatabaseCopy, PostgresRelayOptions, ScratchDatabases } from './scratch-database.ts'
 import type { PostgresSession } from './session.ts'
 
@@ -56,6 +56,11 @@ export class CommitLog {
     return this.#marks.floor
   }
 
+  /** The position that every replica has received. */
+  get received(): number {
+    return this.#marks.received
+  }
+
   get #head(): number {
     return this.#entries.length - 1
   }
@@ -80,12 +85,14 @@ export class CommitLog {
 
   /** Gives a position to each transaction that has committed since the last call. The server must be quiet. */
   async record(sessions: Iterable<PostgresSession>): Promise<void> {
-    for (const session of sessions)
+    for (const session of sessions) {
+      this.#marks.received = Math.max(this.#marks.received, ...session.takeNotices(receiptNotice).map(Number))
       for (const notice of session.takeNotices(commitNotice)) {
         const [id, table, level] = notice.split(' ') as [string, string, string]
         const create = (): AnnouncedTransaction => ({ session, requests: session.transactionBatches, level, tables: new Set() })
         getOrMake(this.#announced, id, create).tables.add(table)
       }
+    }
     for (const copy of this.#databases.copies) {
       const announced = [...this.#announced].filter(([, { session }]) => session.database === copy)
       const { hasYielded } = copy.snapshots
@@ -169,13 +176,12 @@ export class CommitLog {
   #add(transaction: AnnouncedTransaction): void {
     const { session, requests, level, tables } = transaction
     const position = this.#entries.push({ dateMs: this.#primary.clock.dateMs, transaction }) - 1
-    const isReceived = level.startsWith('remote_')
     if (level !== 'off') this.#marks.synced = position
-    if (isReceived) this.#marks.received = position
+    if (level.startsWith('remote_')) this.#marks.received = position
     if (level === 'remote_apply') this.#awaited.set(session, position)
     if (tables.has(wholeDatabase)) this.#raiseFloor()
     const syncDelayMs = this.#marks.synced === position ? 0 : asynchronousDelayMs
-    this.#untaken.push({ position, requests: [...requests], syncDelayMs, isReceived })
+    this.#untaken.push({ position, requests: [...requests], syncDelayMs })
   }
 
   /** Makes the present state the oldest that a replica or a rewind can have. */

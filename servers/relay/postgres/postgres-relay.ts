@@ -198,6 +198,7 @@ class PostgresRelay implements Relay, SessionHost {
       get position(): number {
         return node.position
       },
+      getReceivedPosition: () => Math.max(node.position, this.#log?.received ?? 0),
       start: (clock) => this.start(clock, node),
       stop: () => this.stop(node),
       accept: (client) => this.accept(client, node),
@@ -326,7 +327,8 @@ class PostgresRelay implements Relay, SessionHost {
       [...this.#sessions].map(({ link }) => link),
     )
     const isOwner = role.name === this.#databases.server.admin.user
-    const answer = session.logIn(link, copy, { ...role, settings: [...role.settings, ...settings] }, isOwner, this.#random.next())
+    const all = [...role.settings, ...settings, ['counterpoint.database', database] as const]
+    const answer = session.logIn(link, copy, { ...role, settings: all }, isOwner, this.#random.next())
     await this.#backends.awaitQuiet(pollMs.unlikely)
     answer(this.#databases.parameters)
   }

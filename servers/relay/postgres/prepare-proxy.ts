@@ -8,7 +8,7 @@ import { WireBuffer } from '../../wire/wire-buffer.ts'
 import { readLogin, readSql, replaceSql } from './requests.ts'
 
 /** The address at which the server has accepted a connection. */
-export interface ServerAddress {
+interface ServerAddress {
   readonly host: string
   readonly port: number
   readonly ssl: boolean | ConnectionOptions | undefined

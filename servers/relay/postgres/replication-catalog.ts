@@ -10,6 +10,8 @@ import { replace, sleepLockKey } from './virtual-catalog.ts'
 
 /** Begins the notice that precedes a commit. The transaction's ID, a table that it has changed, and its `synchronous_commit` follow. */
 export const commitNotice = 'counterpoint commits '
+/** Begins the notice with which a replica announces a position that it has claimed to have received. A failover must then keep it. */
+export const receiptNotice = 'counterpoint receives '
 /** Stands for the table in that notice if older snapshots do not outlast the change, as with `TRUNCATE` or a change of the schema. */
 export const wholeDatabase = '0'
 
@@ -42,11 +44,13 @@ export function writeReplicationCatalog(hosts: readonly string[] | undefined, se
     `counterpoint.refuse('55000', 'recovery is in progress'); select ${hosts === undefined ? elapsedLsn : `coalesce(${readLsn(gauge)}, counterpoint.format_lsn(0))`}`
   // A replica may lag in receiving commits or in applying them. The first fools a query that compares both positions, and the second any other.
   const receivedLsn = `case when ${replica} is not null and current_query() ~* 'receive_lsn' and current_query() !~* 'replay_lsn'
-    then ${readLsn('flushed')} else ${readLsn('kept', replica)} end`
+    then counterpoint.receive(${readGauge('flushed')}) else ${readLsn('kept', replica)} end`
   return `
     ${gauges.map((name) => `create sequence counterpoint.${name} minvalue -1; grant all on counterpoint.${name} to public;`).join('\n')}
     create function counterpoint.format_lsn(int8) returns pg_lsn language sql
       as $f$ select (to_hex(($1 + ${firstLsn}) >> 32) || '/' || to_hex(($1 + ${firstLsn}) & 4294967295))::pg_lsn $f$;
+    create function counterpoint.receive(int8) returns pg_lsn language plpgsql strict
+      as $f$ begin raise info '${receiptNotice}%', $1; return counterpoint.format_lsn(${commitBytes} * $1); end $f$;
     create function counterpoint.refuse(text, text) returns void language plpgsql
       as $f$ begin if ${replica} is not null then raise using errcode = $1, message = $2; end if; end $f$;
     ${replace('pg_is_in_recovery()', 'boolean', `${replica} is not null`)}

@@ -1,6 +1,6 @@
 /**
  * Rewrites the parts of SQL that the functions of virtual-catalog.ts cannot replace: the keywords that read the clock, the commands that set
- * timeouts, and the handlers that catch them.
+ * timeouts, the handlers that catch them, and the catalog of databases, which all of those share.
  */
 
 /** The settings whose time the relay measures itself. The server gets them under other names, where they do nothing. */
@@ -40,6 +40,7 @@ const names = timeoutNames.join('|')
 const timeoutWrites = new RegExp(String.raw`(${statementStart}(?:set(?:\s+(?:local|session))?|reset)\s+)(${names})\b`, 'gi')
 const timeoutReads = new RegExp(String.raw`(${statementStart})show\s+(${names})\b`, 'gi')
 const functionClauses = /\b(?:create|alter)\s+(?:or\s+replace\s+)?(?:function|procedure|routine)\b[^;]*/gi
+const databaseListings = /(?<=\b(?:from|join)\s+)(?:pg_catalog\.)?pg_database\b/gi
 const cancelHandler = 'exception when query_canceled then perform counterpoint.raise_interruption(); raise; end; '
 
 /**
@@ -75,7 +76,9 @@ export function replaceClockKeywords(sql: string): string {
 
 /** Returns the SQL that a scratch database gets. It is idempotent. */
 export function rewriteSql(sql: string): string {
-  return rewriteCode(sql, (code, isNested) => renameTimeouts(replaceClockReads(isNested ? wrapHandlers(code) : code), isNested))
+  return rewriteCode(sql, (code, isNested) =>
+    renameTimeouts(replaceClockReads(isNested ? wrapHandlers(code) : code), isNested).replace(databaseListings, 'counterpoint.pg_database'),
+  )
 }
 
 /** Returns whether a query calls a function or uses a keyword that reads the clock. */

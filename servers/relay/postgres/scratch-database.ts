@@ -12,10 +12,9 @@ import { relaySettings } from './hidden-triggers.ts'
 import { ServerLink } from './link.ts'
 import { emptyUnloggedScript } from './lost-rows.ts'
 import { PostgresObserver } from './observer.ts'
-import { PrepareProxy } from './prepare-proxy.ts'
 import { findRealTime, moveRealTimestamps } from './real-times.ts'
 import { watchCommitsScript, writeReplicationCatalog } from './replication-catalog.ts'
-import { quoteLiteral, rewriteCode, rewriteSql } from './rewrite.ts'
+import { quoteLiteral } from './rewrite.ts'
 import { restoreRowsQuery, saveRowsScript } from './saved-rows.ts'
 import { ScratchServer } from './scratch-server.ts'
 import { Snapshots } from './snapshots.ts'
@@ -29,7 +28,6 @@ const reportedSettings =
   'server_version server_encoding client_encoding DateStyle IntervalStyle TimeZone integer_datetimes standard_conforming_strings is_superuser'
 /** The settings that it also reports since version 14. */
 const newerReportedSettings = ['default_transaction_read_only', 'in_hot_standby']
-const roleCreation = /\bcreate\s+(role|user|group)\b/i
 
 /** The identity of a session. */
 export interface LoginRole {
@@ -54,7 +52,6 @@ export class ScratchDatabases {
   readonly #template: string
   readonly #copiesByName: Map<string, DatabaseCopy> = new Map()
   readonly #roles: Map<string, Promise<LoginRole>> = new Map()
-  #proxy: PrepareProxy | undefined
 
   constructor(options: PostgresRelayOptions) {
     this.#options = options
@@ -93,7 +90,7 @@ export class ScratchDatabases {
         ? server.fail('prepare', 'it has left a connection open; close its client or pool before it returns')
         : error
     })
-    this.#proxy?.close()
+    await server.hangUp()
   }
 
   /** Returns the copy that a name stands for. */
@@ -130,7 +127,6 @@ export class ScratchDatabases {
   }
 
   close(): Promise<void> {
-    this.#proxy?.close()
     return this.server.close()
   }
 
@@ -151,29 +147,16 @@ export class ScratchDatabases {
     const { server } = this
     const { prepare, runPrepare, signal } = this.#options
     const [{ start }] = (await client.query('select real_now()::text "start"')).rows
-    let roleSql = ''
-    const rewrite = async (sql: string): Promise<string> => {
-      this.noteStatement(analyzeStatement(sql))
-      if (roleCreation.test(sql)) {
-        roleSql += sql
-        // A migration puts the command into a block in order to skip it if the role exists.
-        const outerCode = rewriteCode(sql, (code, isNested) => (isNested ? '' : code))
-        await server.awaitRoleTurn(!roleCreation.test(outerCode), signal)
-      }
-      return rewriteSql(sql)
-    }
     try {
-      if (typeof prepare === 'string') await client.query(await rewrite(prepare))
-      else if (prepare !== undefined) {
-        this.#proxy = new PrepareProxy(server.address, this.#template, rewrite)
-        const url = server.formatUrl(await this.#proxy.listen(), this.#template)
-        await runPrepare(() => prepare(url))
-      }
+      if (typeof prepare === 'string') await server.prepareWithSql(client, prepare, signal)
+      const sent =
+        typeof prepare === 'function'
+          ? await server.prepareWithUrl(this.#template, (url) => runPrepare(() => prepare(url)), signal)
+          : [prepare ?? '']
+      for (const sql of sent) this.noteStatement(analyzeStatement(sql))
     } catch (cause) {
       await server.requireAlive()
       throw Object.assign(server.fail('prepare', thrownText(cause)), { cause: redactCause(cause) })
-    } finally {
-      await server.adoptRoles(roleSql)
     }
     await client.query('reset session authorization; reset all; set search_path = pg_catalog; set session_replication_role = replica')
     await rewriteStoredCode(client)

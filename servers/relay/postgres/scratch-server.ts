@@ -9,18 +9,18 @@ import { createRequire } from 'node:module'
 import type { Client } from 'pg'
 import { badOption, thrownText } from '../../../core/errors.ts'
 import { redact, redactUrl } from '../../../core/redact.ts'
-import { startRealTimer } from '../../../core/timers.ts'
 import { ProcessReaper } from '../../../io/reaper.ts'
-import { connect, type PostgresConfig, postgresPrograms, postgresRemedy, startPostgres } from '../../postgres/postgres-server.ts'
+import { connect, postgresPrograms, postgresRemedy, startPostgres } from '../../postgres/postgres-server.ts'
 import { parsePostgresUrl } from '../../postgres/postgres-url.ts'
 import { requireInstalled } from '../../require-installed.ts'
 import { ServerSandbox } from '../../server-sandbox.ts'
 import { createLossError } from '../relay.ts'
 import { script as dropScript } from './drop-databases.embedded.ts'
 import type { DropRequest } from './drop-databases.program.ts'
-import type { ServerAddress } from './prepare-proxy.ts'
-import { quoteLiteral, timeoutNames } from './rewrite.ts'
-import { sleepLockKey } from './virtual-catalog.ts'
+import type { PortableClient } from './portable-client.ts'
+import { PrepareThread } from './prepare-thread.ts'
+import { quoteLiteral, rewriteSql, timeoutNames } from './rewrite.ts'
+import { executeListed, type RoleOwner, RoleTurn, roleUseLock } from './role-turn.ts'
 
 const minServerVersion = 120_000
 const privateRemedy = "write server: 'postgres' for a private server"
@@ -36,17 +36,13 @@ const scratchSettings: readonly (readonly [name: string, value: string])[] = [
 ]
 /** The URLs on which a check of this process may create roles. A check with two databases on one server must not wait for itself. */
 const roleTurns = new Set<string>()
-/** The keys of the advisory locks that a check holds while it uses roles that checks have created, and while it creates some. */
-const [roleUseLock, roleCreationLock] = [`${sleepLockKey}, 0`, `${sleepLockKey}, -1`]
-/** The real time between two attempts to get a turn. */
-const retryMs = 100
+const timeoutsQuery = `select set_config(name, '0', false) from pg_settings where name in (${timeoutNames.map(quoteLiteral)})`
 const isOwnerDead = 'owner not in (select application_name from pg_stat_activity where application_name is not null)'
 
 export class ScratchServer {
   /** The name of the owner. */
   readonly name: string = `counterpoint_${randomBytes(8).toString('hex')}`
   admin!: Client
-  address!: ServerAddress
   version = 0
   readonly #context: string
   readonly #givenUrl: string | undefined
@@ -55,8 +51,8 @@ export class ScratchServer {
   readonly #clients: Set<Client> = new Set()
   #reaper: ProcessReaper | undefined
   #url = ''
-  /** The roles that existed when this check got its turn to create some. */
-  #earlierRoles: Promise<string[]> | undefined
+  #portable!: PortableClient
+  #thread: PrepareThread | undefined
 
   constructor(context: string, url: string | undefined) {
     this.#context = context
@@ -80,7 +76,9 @@ export class ScratchServer {
       throw this.fail('server', `cannot connect to ${redactUrl(this.#url)}: ${thrownText(error)}; correct the URL, or ${privateRemedy}`)
     })
     this.admin = admin
-    this.address = { host: admin.host, port: admin.port, ssl: admin.ssl ? config.ssl || config.fallbackSsl : false }
+    const ssl = admin.ssl ? config.ssl || config.fallbackSsl : false
+    const clientPath = createRequire(import.meta.url).resolve('pg')
+    this.#portable = { clientPath, config: { ...config, ssl }, skipsHostName: 'checkServerIdentity' in Object(ssl) }
     this.#cleanups.unshift(() => admin.end())
     const facts = "select current_setting('server_version_num')::int as version, current_setting('is_superuser') = 'on' as is_superuser"
     const [{ version, is_superuser: isSuperuser }] = (await admin.query(facts)).rows
@@ -92,10 +90,9 @@ export class ScratchServer {
     if (version < minServerVersion) throw this.fail('server', `PostgreSQL before version 12 is not supported; ${privateRemedy}`)
     this.version = version
     if (this.isPrivate) return
-    const timeouts = `select set_config(name, '0', false) from pg_settings where name in (${timeoutNames.map(quoteLiteral)})`
-    await admin.query(`${timeouts}; set application_name = '${this.name}'`)
-    this.#dropLater({ ...config, ssl: this.address.ssl })
-    await this.#drop(isOwnerDead)
+    await admin.query(`${timeoutsQuery}; set application_name = '${this.name}'`)
+    this.#dropLater()
+    await executeListed(admin, listDropQueries(isOwnerDead))
   }
 
   /** @param isWatched whether a relay watches the sessions, and so finds their deadlocks */
@@ -124,14 +121,6 @@ export class ScratchServer {
     return client
   }
 
-  /** Returns the URL of a database behind a port of this machine that needs no TLS. */
-  formatUrl(port: number, database: string): string {
-    const { user = '', password } = this.admin
-    const login = [user, ...(password ? [password] : [])].map(encodeURIComponent).join(':')
-    const options = /[?&]options=[^&]*/.exec(this.#url)?.[0].replace('?', '&') ?? ''
-    return `postgres://${login}@127.0.0.1:${port}/${database}?sslmode=disable${options}`
-  }
-
   /** Ends all connections to a database. */
   disconnect(database?: string): void {
     for (const client of this.#clients) {
@@ -153,36 +142,30 @@ export class ScratchServer {
   }
 
   /**
-   * Waits until this check may create roles, whose names are the same for all databases. `adoptRoles` must follow.
-   * @param isShared whether `prepare` can use roles that another check has created. Otherwise no other may have any until `close`.
-   * @param signal ends the wait. The check then goes on, and the server refuses a name that is taken.
+   * Runs SQL in a database, and takes the ownership of the roles that it creates.
+   * @param signal ends the wait for a turn to create them
    */
-  async awaitRoleTurn(isShared: boolean, signal: AbortSignal | undefined): Promise<void> {
-    const url = this.#givenUrl
-    const begin = async (): Promise<string[]> => {
-      if (url !== undefined && !roleTurns.has(url)) {
-        roleTurns.add(url)
-        this.#cleanups.push(() => roleTurns.delete(url))
-        const claim = `select pg_try_advisory_lock${isShared ? '_shared' : ''}(${roleUseLock}) claimed`
-        while (!(await this.admin.query(claim)).rows[0].claimed && !signal?.aborted)
-          await new Promise<void>((resolve) => startRealTimer(retryMs, resolve))
-        await this.admin.query(`select pg_advisory_lock(${roleCreationLock})`)
-        await this.#drop(isOwnerDead)
-      }
-      return this.#listRoles()
-    }
-    this.#earlierRoles ??= begin()
-    await this.#earlierRoles
+  async prepareWithSql(client: Client, sql: string, signal: AbortSignal | undefined): Promise<void> {
+    const turn = new RoleTurn(this.#describeOwner(), async () => this.admin)
+    await this.#useRoles(turn, signal, () => turn.admit(sql).then(() => client.query(rewriteSql(sql))))
   }
 
-  /** Takes the ownership of the roles that are new since `awaitRoleTurn`, if `sql` names them. Any other may be another client's. */
-  async adoptRoles(sql: string): Promise<void> {
-    const earlier = await this.#earlierRoles
-    if (earlier === undefined) return
-    for (const role of await this.#listRoles())
-      if (!earlier.includes(role) && sql.toLowerCase().includes(role.toLowerCase()))
-        await this.admin.query(`comment on role ${this.admin.escapeIdentifier(role)} is '${this.name}'`)
-    await this.admin.query(`select pg_advisory_unlock(${roleCreationLock})`)
+  /**
+   * Does the same for a function that gets the URL of a database. Its connections stay open until `hangUp`.
+   * @returns the statements that it has sent
+   */
+  async prepareWithUrl(database: string, prepare: (url: string) => Promise<void>, signal: AbortSignal | undefined): Promise<string[]> {
+    const { host, port } = this.admin
+    const thread = new PrepareThread({ client: this.#portable, host, port, timeoutsQuery, owner: this.#describeOwner() })
+    this.#thread = thread
+    this.#cleanups.push(() => thread.close())
+    const url = this.#formatUrl(await thread.call('listen', database), database)
+    await this.#useRoles({ abort: () => void thread.call('abort'), adopt: () => thread.call('adopt') }, signal, () => prepare(url))
+    return thread.call('listStatements')
+  }
+
+  async hangUp(): Promise<void> {
+    await this.#thread?.call('hangUp')
   }
 
   /** @throws UserError `bad-option` if the server has gone away */
@@ -194,6 +177,7 @@ export class ScratchServer {
 
   async close(): Promise<void> {
     this.disconnect()
+    await this.hangUp().catch(() => {})
     const errors: unknown[] = []
     for (const cleanup of this.#cleanups.splice(0))
       try {
@@ -216,20 +200,38 @@ export class ScratchServer {
     return `postgres://postgres@127.0.0.1:${port}/postgres?sslmode=disable`
   }
 
-  async #listRoles(): Promise<string[]> {
-    return (await this.admin.query<{ rolname: string }>('select rolname from pg_roles')).rows.map(({ rolname }) => rolname)
+  /** Returns the URL of a database behind a port of this machine that needs no TLS. */
+  #formatUrl(port: number, database: string): string {
+    const { user = '', password } = this.admin
+    const login = [user, ...(password ? [password] : [])].map(encodeURIComponent).join(':')
+    const options = /[?&]options=[^&]*/.exec(this.#url)?.[0].replace('?', '&') ?? ''
+    return `postgres://${login}@127.0.0.1:${port}/${database}?sslmode=disable${options}`
+  }
+
+  #describeOwner(): RoleOwner {
+    return { name: this.name, needsTurn: !this.isPrivate && !roleTurns.has(this.#url), reclaimQueries: listDropQueries(isOwnerDead) }
+  }
+
+  async #useRoles(turn: Pick<RoleTurn, 'abort' | 'adopt'>, signal: AbortSignal | undefined, work: () => Promise<unknown>): Promise<void> {
+    const abort = (): void => turn.abort()
+    signal?.addEventListener('abort', abort)
+    if (signal?.aborted) abort()
+    try {
+      await work()
+    } finally {
+      signal?.removeEventListener('abort', abort)
+      if ((await turn.adopt()) && !roleTurns.has(this.#url)) {
+        roleTurns.add(this.#url)
+        this.#cleanups.push(() => roleTurns.delete(this.#url))
+      }
+    }
   }
 
   /** Makes `close` drop what the check owns, or else a reaper. If the server is lost by then, the next check does it. */
-  #dropLater(config: PostgresConfig): void {
+  #dropLater(): void {
     // A role outlives its owner if another check still uses it.
-    const condition = `(owner = '${this.name}' or ${isOwnerDead})`
-    const request: DropRequest = {
-      clientPath: createRequire(import.meta.url).resolve('pg'),
-      config,
-      skipsHostName: 'checkServerIdentity' in Object(config.ssl),
-      queries: listDropQueries(condition),
-    }
+    const queries = listDropQueries(`(owner = '${this.name}' or ${isOwnerDead})`)
+    const request: DropRequest = { ...this.#portable, queries }
     this.#reaper = new ProcessReaper()
     const release = this.#reaper.registerScript(dropScript, request)
     const isAlive = (): Promise<boolean> =>
@@ -237,20 +239,18 @@ export class ScratchServer {
         () => true,
         () => false,
       )
-    this.#cleanups.unshift(async () => (await isAlive()) && this.#drop(condition).then(release))
-  }
-
-  /** A role stays as long as another check uses roles, or another database depends on it. */
-  async #drop(condition: string): Promise<void> {
-    for (const query of listDropQueries(condition))
-      for (const { statement } of (await this.admin.query<{ statement: string }>(query)).rows)
-        await this.admin.query(statement).catch((error: NodeJS.ErrnoException) => error.code === '2BP01' || Promise.reject(error))
+    this.#cleanups.unshift(async () => {
+      if (!(await isAlive())) return
+      await executeListed(this.admin, queries)
+      await this.#thread?.call('drop', queries.at(-1))
+      release()
+    })
   }
 }
 
 /**
  * Returns the queries that list the statements which drop the databases and roles of some owners. The first ends their sessions, including
- * a `CREATE DATABASE` that is under way.
+ * a `CREATE DATABASE` that is under way. The last drops the roles, unless another connection has a turn with them.
  * @param condition on the column `owner`
  */
 function listDropQueries(condition: string): string[] {

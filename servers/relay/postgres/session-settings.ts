@@ -34,7 +34,9 @@ export class SessionSettings {
 
   /** Whether the login cannot fail, and changes nothing that the server reports. */
   get isPlain(): boolean {
-    return this.#login.every(([name, value]) => name === 'application_name' || (name === 'client_encoding' && /utf-?8/i.test(value)))
+    return this.#login.every(
+      ([name, value]) => /^(application_name|counterpoint\.database)$/.test(name) || (name === 'client_encoding' && /utf-?8/i.test(value)),
+    )
   }
 
   /** @param seed a number from 0 to 1 */

@@ -140,6 +140,11 @@ export function writeVirtualCatalog(preparedAtMs: number, serverVersion: number)
     ${define('pg_sleep_for(interval)', 'void', 'pg_sleep(extract(epoch from $1))')}
     ${define('pg_sleep_until(timestamptz)', 'void', 'pg_sleep_for($1 - clock_timestamp())')}
     ${writeVirtualSessions(serverVersion, sleepLockKey)}
+    -- The current database is also listed under the name by which the session knows it, so that no client tries to create it.
+    create view counterpoint.pg_database as select * from pg_database where datname::text is distinct from real_current_setting('counterpoint.database', true)
+      union all select named.* from pg_database own, nullif(real_current_setting('counterpoint.database', true), '') alias,
+      jsonb_populate_record(own, jsonb_build_object('datname', alias)) named where own.datname = current_database() and alias is not null;
+    grant select on counterpoint.pg_database to public;
     -- Code that lists all tables, as it does to empty them, must not meet those of the relay.
     do $$ declare listing record; begin
       for listing in select attrelid::regclass as name, attname from pg_attribute where attname in ('schemaname', 'table_schema', 'sequence_schema', 'schema_name')
