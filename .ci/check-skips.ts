@@ -15,6 +15,8 @@ const allowedSkips = [
   /^tla\/oracle\/oracle\.exhaustive\.test\.ts: .*set TLC_JAR/,
   // Node 20 has no node:sqlite. The stage `latest` runs these tests.
   /^cluster\/sqlite\/.*skipped: needs Node/,
+  // Prisma takes 300 MB, so it is installed only on request.
+  /^cluster\/servers\/postgres-orms\.servers\.test\.ts: .*Prisma/,
   // Containers may forbid new namespaces.
   /^cli\/checkpoint\/checkpoint-dir\.servers\.test\.ts: .* another PID namespace/,
   // Other projects' histories and specifications are not part of the repository.

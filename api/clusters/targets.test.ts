@@ -217,7 +217,10 @@ describe('actions', () => {
   it.each([
     [{ actions: {} }, "the model's action resend has no mapping; add a call of that name, or actions: { resend: … }"],
     [{ actions: { resent: 'timeout' } }, 'rename actions.resent'],
-    [{ actions: { resend: 'timout' } }, 'actions.resend: "timout" is not one of calls, timeout, crash, restart, replicate or failover; did you mean "timeout"?'],
+    [
+      { actions: { resend: 'timout' } },
+      'actions.resend: "timout" is not one of calls, timeout, crash, restart, replicate or failover; did you mean "timeout"?',
+    ],
     [{ actions: { resend: 'wait' } }, 'to let time pass, write { waitMs: 1000 }'],
     [{ actions: { resend: { waitMs: 0 } } }, 'a positive number'],
     [{ actions: { resend: { waitMs: 5, node: 0 } } }, 'waitMs only lets time pass, on all nodes; remove node'],
