@@ -18,6 +18,7 @@ import { designCases, editedModelCases } from './small-model-cases.ts'
 import { applications } from './subjects/applications.ts'
 import { classes } from './subjects/classes.ts'
 import { handlers } from './subjects/handlers.ts'
+import { lagAndFailover } from './subjects/lag-and-failover.ts'
 import { locks } from './subjects/locks.ts'
 import { objects } from './subjects/objects.ts'
 import { packages } from './subjects/packages.ts'
@@ -48,7 +49,7 @@ const onNode: readonly CorpusCase[] = [
   ...systems.flatMap((subject) => listSystemCases(subject)),
   ...workloads.flatMap(listWorkloadCases),
   ...listProtocolCases({ ...protocols, ...stores }),
-  ...[...replicas, ...searchedWorkers, ...recoveringWorkers].flatMap(listReplicaCases),
+  ...[...replicas, ...searchedWorkers, ...recoveringWorkers, ...lagAndFailover].flatMap(listReplicaCases),
   ...raftCases,
   ...replayed.flatMap(listReplayCases),
   ...workerCases,

@@ -25,7 +25,12 @@ export function importInstalled(specifier: string): Promise<Untyped> {
 
 /** Returns the options that run `programs/NAME-ROLE.js` of examples/found. That file imports the release that `PACKAGE` names. */
 export function locateProgram(name: string, isFixed: boolean, role: string): { entry: string; env: { PACKAGE: string } } {
-  return { entry: fileURLToPath(new URL(`programs/${name}-${role}.js`, manifest)), env: { PACKAGE: aliasOf(name, isFixed) } }
+  return { entry: locateEntry(`${name}-${role}`), env: { PACKAGE: aliasOf(name, isFixed) } }
+}
+
+/** Returns the path of `programs/NAME.js` of examples/found. */
+export function locateEntry(name: string): string {
+  return fileURLToPath(new URL(`programs/${name}.js`, manifest))
 }
 
 function aliasOf(name: string, isFixed: boolean): string {
