@@ -32,8 +32,8 @@ export function selectStaleReads({ log, violation }: ClusterSimulator): { read: 
   const [startMs = 0, endMs = Number.POSITIVE_INFINITY] = violation?.callMs ?? []
   const blamed = staleReads.filter(({ atMs }) => startMs <= atMs && atMs <= endMs)
   const pairs = (blamed.length > 0 ? blamed : staleReads)
-    // A reply that is one word, such as SET or OK, holds no data.
-    .filter(({ exchange }) => !/^[A-Z]*$/.test(exchange.reply?.shown ?? ''))
+    // A reply that has only tags, such as SET or OK, holds no data.
+    .filter(({ exchange }) => !/^[A-Z; ]*$/.test(exchange.reply?.shown ?? ''))
     .slice(-limits.candidates)
     .reverse()
     .map((read) => {
