@@ -6,7 +6,9 @@ import { expect, test } from 'vitest'
 
 test('toSatisfy accepts a level or a predicate', async () => {
   const record = recorder()
-  await record.client().call('write', 1, () => null)
+  const client = record.client()
+  await client.call('write', 1, () => null)
+  await client.call('read', null, () => 1)
   expect(record).toSatisfy('sequential', register)
   expect(1).toSatisfy((value) => value === 1)
 })
