@@ -32,7 +32,6 @@ export class ProgramHost extends ModuleHost implements NodeHost {
   readonly #gaps: Set<Gap> = new Set()
   readonly #programs: ClusterPrograms
   readonly #losesUnsyncedWrites: boolean
-  readonly #mayFailOver: boolean
   /** The databases, in the order in which they were opened. */
   readonly #servers: ReplicaSet[] = []
   #simulator: ClusterSimulator | undefined
@@ -43,7 +42,6 @@ export class ProgramHost extends ModuleHost implements NodeHost {
     super()
     this.#programs = programs
     this.#losesUnsyncedWrites = losesUnsyncedWrites
-    this.#mayFailOver = faults?.includes('failover') === true
     this.files = new SimulatedFiles(losesUnsyncedWrites)
     this.roles = listRoles(programs, faults)
     this.#nodes = this.roles.map(({ program, host }, id) => {
@@ -127,9 +125,13 @@ export class ProgramHost extends ModuleHost implements NodeHost {
         .filter((name) => !loaded.includes(name))
         .map((name) => `programs.${program}.isolate lists ${name}, which was never loaded${suggest(name, loaded)}`),
     )
-    const idle = this.#servers.flatMap(({ nodes }) => (this.#mayFailOver ? [] : nodes.slice(1).filter(({ isUsed }) => !isUsed)))
-    const unread = idle.map(({ id }) => `no program has connected to ${this.roles[id]?.host}, so no read of a replica was tested there`)
-    return [...new Set(warnings), ...unread]
+    return [...new Set(warnings)]
+  }
+
+  /** Reading only the primary is a correct fix, so an unused replica is no warning. */
+  listUntested(): string[] {
+    const idle = this.#servers.flatMap(({ nodes }) => nodes.slice(1).filter(({ isUsed }) => !isUsed))
+    return idle.map(({ id }) => `No program connected to ${this.roles[id]?.host}, so no read of it was tested.`)
   }
 
   listWarnings(): string[] {

@@ -59,7 +59,7 @@ describeVersions((locate) => {
   })
 
   it('keeps in a failover what the replica says that it has received', async () => {
-    const body = `await query(add('a')); await ask('select pg_last_wal_receive_lsn()'); await query(add('b')); await sleep(20_000)
+    const body = `await query(add('a')); while ((await ask('select where pg_last_wal_receive_lsn() = pg_last_wal_replay_lsn()')).length > 0); await query(add('b')); await sleep(20_000)
       return list(query)`
     expect(await run(body, [longLag, createFault('failover', 10_000)])).toBe('a')
   })
@@ -132,6 +132,14 @@ describeVersions((locate) => {
     await check('await query(add(id))', { isBehind }, observe)
     const isEqual = ({ db, replica }: Untyped) => replica[0].state[0].count === db[0].state[0].count
     await expect(check('await query(add(id))', { isEqual }, observe)).rejects.toMatchObject({ property: 'isEqual' })
+  })
+
+  it('finds a stale read from a replica whose two positions are compared by the program', async () => {
+    const code = `await query(add(id))
+      const [[received], [applied]] = [await ask('select pg_last_wal_receive_lsn() lsn'), await ask('select pg_last_wal_replay_lsn() lsn')]
+      return (await (received.lsn === applied.lsn ? ask : query)(\`select from note where body = '\${id}'\`)).length`
+    const readsItsWrite = (_: unknown, history: Untyped[]) => history.every(({ type, value }) => type !== 'ok' || value > 0)
+    await expect(check(code, { readsItsWrite })).rejects.toMatchObject({ property: 'readsItsWrite' })
   })
 
   it.each([

@@ -120,8 +120,8 @@ describe.skipIf(redisProducts.Redis === null)('replicas', () => {
     expect((await fail(createOptions({ calls: { create: create(1) }, replay }))).runs).toBe(1)
     const { accepted } = await checkCluster(createOptions({ calls: { create: create(1) }, accept: ['toleratesLag:create'] }))
     expect(accepted).toEqual(['toleratesLag:create'])
-    const { warnings } = await checkCluster(createOptions({ calls: { create: create(3) } }))
-    expect(warnings).toEqual([expect.stringContaining('no program has connected to replica-1')])
+    const { summary, warnings } = await checkCluster(createOptions({ calls: { create: create(3) } }))
+    expect([summary, warnings]).toEqual([expect.stringContaining('No program connected to replica-1'), []])
   })
 
   it('fail over only on request, and the report names the lost write', async () => {

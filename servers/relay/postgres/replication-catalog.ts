@@ -42,8 +42,9 @@ export function writeReplicationCatalog(hosts: readonly string[] | undefined, se
   const elapsedLsn = 'counterpoint.format_lsn((1000 * extract(epoch from clock_timestamp() - pg_postmaster_start_time()))::int8)'
   const ownLsn = (gauge: string): string =>
     `counterpoint.refuse('55000', 'recovery is in progress'); select ${hosts === undefined ? elapsedLsn : `coalesce(${readLsn(gauge)}, counterpoint.format_lsn(0))`}`
-  // A replica may lag in receiving commits or in applying them. The first fools a query that compares both positions, and the second any other.
-  const receivedLsn = `case when ${replica} is not null and current_query() ~* 'receive_lsn' and current_query() !~* 'replay_lsn'
+  // A replica may lag in receiving commits or in applying them, so every second call of a session finds that it has received them all.
+  const toggleReceipt = `real_set_config('counterpoint.is_odd', (real_current_setting('counterpoint.is_odd', true) is distinct from 'true')::text, false)`
+  const receivedLsn = `case when ${replica} is not null and ${toggleReceipt} = 'false'
     then counterpoint.receive(${readGauge('flushed')}) else ${readLsn('kept', replica)} end`
   return `
     ${gauges.map((name) => `create sequence counterpoint.${name} minvalue -1; grant all on counterpoint.${name} to public;`).join('\n')}
